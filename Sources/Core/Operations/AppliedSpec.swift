@@ -36,7 +36,11 @@ extension Cluster {
     /// them, so they take effect as soon as they are stored.
     fileprivate func withProcedures(of state: ClusterState) -> Cluster {
         let stored = state.desired.spec
-        let (listedBefore, listed) = (spec.listedHosts, stored.listedHosts)
+        // The lines must stay as they were written. With their defaults filled in, the two specs would never be equal.
+        let written: [HostSpec] = (stored.controlPlane.hosts ?? []) + stored.pools.flatMap { $0.hosts ?? [] }
+        let (listedBefore, listed) = (spec.listedHosts, Dictionary(written.map { ($0.address, $0) }) { first, _ in first })
+        let login = stored.cloud.hosts?.login ?? HostLogin()
+        let hasNewLogin = login != spec.cloud.hosts?.login ?? HostLogin()
         let used = Set(state.machines.values.compactMap { $0.host?.address })
         func hosts(_ lines: [HostSpec]?, of pool: String) -> [HostSpec]? {
             guard let lines else { return nil }
@@ -44,7 +48,10 @@ extension Cluster {
             let addresses = state.machines.values.filter { $0.pool == pool }.sorted { $0.ordinal < $1.ordinal }.map { $0.host?.address }
             let moved: [HostSpec] = addresses.compactMap { $0.flatMap { listedBefore[$0] == nil ? listed[$0] : nil } }
             let kept: [HostSpec] = lines.compactMap { old in
-                guard let new = listed[old.address] else { return moved.isEmpty || used.contains(old.address) ? old : nil }
+                guard let new = listed[old.address] else {
+                    guard moved.isEmpty || used.contains(old.address) else { return nil }
+                    return hasNewLogin ? spec.withLoginDefaults(old) : old
+                }
                 var line = old
                 (line.login, line.name, line.hostKey) = (new.login, new.name, new.hostKey)
                 return line
@@ -52,6 +59,10 @@ extension Cluster {
             return kept + moved
         }
         var copy = self
+        if hasNewLogin {
+            copy.spec.cloud.hosts = spec.cloud.hosts ?? HostsCloudSpec()
+            copy.spec.cloud.hosts?.login = login
+        }
         copy.spec.controlPlane.update = stored.controlPlane.update
         copy.spec.controlPlane.hosts = hosts(spec.controlPlane.hosts, of: MachineRole.controlPlanePool)
         for (index, pool) in spec.pools.enumerated() {

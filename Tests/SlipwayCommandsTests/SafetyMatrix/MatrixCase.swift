@@ -154,7 +154,7 @@ struct MatrixCase: Sendable, CustomStringConvertible {
             let isDone = others.allSatisfy {
                 change == .release ? $0.kubeletRelease == "\(MatrixCluster.releases[1])" : $0.record.instanceType == cluster.sizes.large
             }
-            if !isDone { found.append("blocked: the other workers weren't rolled: \(run.messages.suffix(30000))") }
+            if !isDone { found.append("blocked: the other workers weren't rolled: \(run.messages.suffix(300))") }
         }
         if situation.isLasting, hasAPI, change == .more, [.update, .roll, .reconcile].contains(command) {
             let admitted = shell.simulator.with { $0.networks.values.flatMap(\.nodes) }.filter {

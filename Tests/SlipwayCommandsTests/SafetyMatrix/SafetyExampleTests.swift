@@ -358,4 +358,16 @@ import Testing
             #expect(try await state(shell).restoring == nil)
         }
     }
+
+    @Test(arguments: ["pools.nodes.update.drainTimeout=1m", "cloud.hosts.login.user=admin"])
+    func rotationOnHostsLeavesNothingToUpdate(after assignment: String) async throws {
+        try await MatrixCluster(provider: .hosts, controlPlaneCount: 1).withCopy { shell in
+            try await shell.require("set cloud.hosts.login.user=ops")
+            try await shell.require("update --yes")
+            try await shell.require("set", assignment)
+            try await shell.require("rotate --encryption-key --yes")
+            let run = await shell.run(Shell.arguments("update"))
+            #expect((run.output + run.messages).contains("no changes"), "\(run.output)")
+        }
+    }
 }
