@@ -1,4 +1,5 @@
 import ClusterModel
+import Foundation
 import KubernetesAPI
 import Testing
 
@@ -108,6 +109,16 @@ import Testing
         limits.maxResponseSize = 10_000
         let padding = String(repeating: " ", count: 10_001)
         let error = try await nodesFailure([.json(Recorded.list([]) + padding)], limits: limits)
+        #expect(error.retry == .permanent)
+        #expect(error.cause.contains("more than 10000 bytes"))
+    }
+
+    @Test func unpackedSizeIsLimited() async throws {
+        var limits = KubernetesClient.Limits.longTimeouts
+        limits.maxResponseSize = 10_000
+        // 10,001 spaces.
+        let packed = try #require(Data(base64Encoded: "H4sIAAAAAAACA+3BAQ0AAADCoCrvn9IeDigAAAAAAAAAAAA4MH5cXYURJwAA"))
+        let error = try await nodesFailure([.gzip(Array(packed))], limits: limits)
         #expect(error.retry == .permanent)
         #expect(error.cause.contains("more than 10000 bytes"))
     }

@@ -110,6 +110,10 @@ private final class ScriptHandler: ChannelInboundHandler {
         case .respond(let status, let type, let headers, let text):
             write(status, [("Content-Type", type), ("Content-Length", "\(text.utf8.count)")] + headers, text, context)
             context.writeAndFlush(wrapOutboundOut(.end(nil)), promise: nil)
+        case .gzip(let bytes):
+            write(200, [("Content-Encoding", "gzip"), ("Content-Length", "\(bytes.count)")], "", context)
+            context.write(wrapOutboundOut(.body(.byteBuffer(ByteBuffer(bytes: bytes)))), promise: nil)
+            context.writeAndFlush(wrapOutboundOut(.end(nil)), promise: nil)
         case .silence: break
         case .stall(let text): writePart(text, context)
         case .cut(let text):

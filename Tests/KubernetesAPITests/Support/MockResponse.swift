@@ -1,6 +1,8 @@
 /// The mock server's reaction to a request.
 enum MockResponse: Sendable {
     case respond(Int, type: String, headers: [(String, String)], body: String)
+    /// Responds with compressed JSON.
+    case gzip([UInt8])
     /// Accepts the request and never responds.
     case silence
     /// Sends less than the Content-Length and keeps the connection open.

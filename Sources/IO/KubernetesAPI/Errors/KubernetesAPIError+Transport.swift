@@ -3,6 +3,7 @@ import ClusterModel
 import Foundation
 import NIOCore
 import NIOHTTP1
+import NIOHTTPCompression
 import NIOPosix
 import NIOSSL
 
@@ -11,7 +12,7 @@ extension KubernetesAPIError {
     init(transport error: any Error, limits: KubernetesClient.Limits) {
         switch error {
         case let error as HTTPClientError: self.init(error, limits: limits)
-        case is NIOTooManyBytesError: self = .tooLarge(limits.maxResponseSize)
+        case is NIOTooManyBytesError, NIOHTTPDecompression.DecompressionError.limit: self = .tooLarge(limits.maxResponseSize)
         case let error as IOError: self.init(error)
         case let error as NIOConnectionError:
             guard let cause = error.connectionErrors.first?.error else {

@@ -3,6 +3,7 @@ import ClusterModel
 import Foundation
 import NIOCore
 import NIOHTTP1
+import NIOHTTPCompression
 import NIOSSL
 import Synchronization
 
@@ -33,6 +34,8 @@ final class APITransport: Sendable {
         // Never present the client certificate to anything but the endpoint.
         configuration.redirectConfiguration = .disallow
         configuration.proxy = nil
+        // Without compression, a page of pods doesn't arrive in time over a slow link.
+        configuration.decompression = .enabled(limit: .size(limits.maxResponseSize))
         configuration.timeout.connect = TimeAmount(limits.connect)
         // The certificate is still verified against the name in the URL.
         configuration.dnsOverride = overrides
