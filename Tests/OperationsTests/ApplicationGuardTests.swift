@@ -122,18 +122,6 @@ import Testing
         }
     }
 
-    /// The third pod runs only while the roll has added a machine.
-    @Test func podThatHadNoRoomBeforeTheRollBlocksNothing() async throws {
-        try await Self.two.copy { harness in
-            try await deploy(harness, replicas: 3) { ($0.spreading, $0.startSeconds) = (.onePerNode, 0) }
-            #expect(readyPods(harness).count == 2)
-            harness.simulator.monitor?.allow(.podsRunAgain)
-            try await roll(harness, Self.spec(Self.resize))
-            #expect(try await harness.state().machines.values.count { $0.instanceType == "local.medium" } == 2)
-            #expect(readyPods(harness).count == 2)
-        }
-    }
-
     @Test func deadMachineWithTheLastReadyPodIsReplaced() async throws {
         try await Self.two.copy { harness in
             try await deploy(harness, on: [Harness.worker])

@@ -216,3 +216,21 @@ def pod_tolerates_cordons(cluster: Cluster) -> None:
     cluster.require("set", "pools.nodes.count=1")
     cluster.require("update", "--yes")
     assert not cluster.monitor.harmed() and list(cluster.monitor.dips) == ["tolerant"] and len(cluster.kubelets.containers) == 5
+
+
+@story
+def pod_fits_only_during_the_surge(cluster: Cluster) -> None:
+    cluster.create(nodes=(2, "small"))
+    cluster.deploy(App("web", 3, is_apart=True))
+    cluster.resize("medium")
+    expect_clean_roll(cluster, "medium")
+
+
+@story
+def compressed_lists(cluster: Cluster) -> None:
+    """The API server compresses responses above 128 KiB."""
+    cluster.create(nodes=(1, "small"))
+    container = {"name": "main", "image": "none.invalid/none", "env": [{"name": "PADDING", "value": "x" * 100_000}]}
+    cluster.deploy(App("web", 2, pod_spec={"containers": [container]}))
+    cluster.resize("medium")
+    expect_clean_roll(cluster, "medium")

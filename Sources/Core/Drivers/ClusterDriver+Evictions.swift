@@ -179,7 +179,8 @@ extension ClusterDriver {
             left.allSatisfy(\.isInGracePeriod)
             ? "run the same command again with --drain-timeout \(longest); the node is schedulable again"
             : (left.contains(where: \.isBroken)
-                ? "fix or remove the object named in the error" : "make room for its replacement or change the budget")
+                ? "fix or remove the object named in the error"
+                : "give the application more ready pods than its budget requires, or change the budget")
                 + ", then run the same command again; the node is schedulable again; --force-drain deletes such pods instead"
         return SlipwayError(
             .refused, doing: "draining the node", cause: "timed out after \(options.timeout): " + parts.joined(separator: "; "), hint: hint)
