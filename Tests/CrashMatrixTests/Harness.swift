@@ -2,6 +2,7 @@ import Bootstrap
 import ClusterModel
 import Foundation
 import Operations
+import Planning
 import SimulatedCloud
 import StateStore
 import Synchronization
@@ -145,6 +146,16 @@ struct Harness: Sendable {
 
     func endState(_ scenario: Scenario) async throws -> EndState {
         EndState(contents, try await store.readState(scenario.wanted.name), normalizesRanges: scenario.action == .roll)
+    }
+
+    /// Returns the unfinished work that stops the keeper, if `validate` is silent about it.
+    func unreportedWork(in name: String) async throws -> [String] {
+        guard let state = try await store.readState(name), let work = UnfinishedWork(state, isRotating: false).items.first else {
+            return []
+        }
+        let report = try await ValidateCluster(context())(name)
+        let isReported = !report.isHealthy || report.warnings.contains { ["unfinished", "pending-roll"].contains($0.name) }
+        return isReported ? [] : ["validate doesn't mention \(work.title)"]
     }
 
     /// Returns the differences from the result of an uninterrupted run.

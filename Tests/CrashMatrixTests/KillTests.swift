@@ -74,9 +74,10 @@ import Testing
             let secrets = try await harness.store.readSecrets(scenario.wanted.name)
             let next = harness.next()
             do {
+                outcome.problems = try await next.unreportedWork(in: scenario.wanted.name)
                 // Repeating a restore that has finished would start another one.
                 if !failpoints.names.contains("no restore: recorded") { try await next.repeating(scenario) }
-                outcome.problems = try await next.problems(scenario, wanted: wanted)
+                outcome.problems += try await next.problems(scenario, wanted: wanted)
                 if let secrets, scenario.action != .delete, try await next.store.readSecrets(scenario.wanted.name) != secrets {
                     outcome.problems.append("the secrets were regenerated")
                 }

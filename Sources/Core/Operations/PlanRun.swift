@@ -276,6 +276,12 @@ struct Phases {
         }
     }
 
+    /// Records the request of a command that is logged as a rolling update.
+    private func recordRollRequest() async throws {
+        if case .roll(let selection) = command { try await open.note(.rollRequested(RollRequest(selection))) }
+        if case .deleteMachine = command { try await open.note(.rollRequested(nil)) }
+    }
+
     /// Records the pools that are finished. Machines changed in place keep their ordinals, so later plans would roll them again.
     /// - Parameter left: machines whose turn hasn't come. Their pools aren't done.
     private func recordPoolsChangedInPlace(by plan: Plan, left: Set<String> = []) async throws {

@@ -70,7 +70,9 @@ public struct ValidateCluster: Sendable {
                 let cluster = try await clients.api.access(state.refreshed(by: observation.cloud))
                 report = report.adding([try await baseline.condition(among: pods, state: state, cluster: cluster, now: context.run.now())])
             }
-            let history = try await self.history(of: state, notes: notes, secrets: known)
+            let work = UnfinishedWork(
+                state, isRotating: known?.rotation != nil, upgradeTarget: notes.upgradeTarget, lastRoll: notes.lastRoll)
+            let history = try await self.history(of: state, work: work)
             report.warnings =
                 HealthWarnings(
                     desired: desired, state: state, observation: observation, probes: probes, history: history, now: context.run.now()
@@ -86,7 +88,7 @@ public struct ValidateCluster: Sendable {
                 report = report.after(unfinished: "apply")
             } else if !report.isHealthy {
                 let unfinished = await unfinishedCommand(on: name)
-                let resume = notes.commandFinishingRoll(of: state, isRotating: history.isRotating, after: unfinished)
+                let resume = work.commandFinishingRoll(after: unfinished)
                 if let unfinished { report = report.after(unfinished: unfinished, resume: resume) }
                 if let resume { report = report.finishingRoll(with: resume) }
             }
@@ -111,11 +113,9 @@ public struct ValidateCluster: Sendable {
         return [.killed, .interrupted].contains(last.outcome) && last.command != "serve" ? last.command : nil
     }
 
-    private func history(of state: ClusterState, notes: ClusterNotes, secrets: ClusterSecrets?) async throws -> HealthWarnings.History {
+    private func history(of state: ClusterState, work: UnfinishedWork) async throws -> HealthWarnings.History {
         var history = HealthWarnings.History()
-        history.isRotating = secrets?.rotation != nil
-        history.upgradeTarget = notes.upgradeTarget
-        history.forcedRollCommand = notes.commandFinishingRoll(of: state, isRotating: history.isRotating, after: nil)
+        history.unfinished = work.items
         let backups = try await BackupStore(state.name, in: context.store).records(uid: state.uid)
         history.lastBackup = backups.compactMap { BackupID.date($0.id) }.max()
         return history

@@ -9,10 +9,7 @@ public struct HealthWarnings: Sendable {
 
     /// Facts from the secrets, records and backups in the store.
     public struct History: Sendable {
-        public var isRotating = false
-        public var upgradeTarget: KubernetesVersion?
-        /// The command that finishes a forced rolling update, if the store has recorded its options.
-        public var forcedRollCommand: String?
+        public var unfinished: [UnfinishedWork.Item] = []
         /// When the newest backup in the store was taken.
         public var lastBackup: Date?
 
@@ -47,26 +44,7 @@ public struct HealthWarnings: Sendable {
     }
 
     private var unfinished: [Warning] {
-        let name = state.name
-        var work: [Warning] = []
-        func add(_ cause: String, _ command: String, lead: String = "finish it") {
-            work.append(warning("unfinished", cause, "\(lead): slipway \(command)"))
-        }
-        if state.deleting { add("a delete didn't finish", "delete cluster \(name) --yes") }
-        if let store = state.movingTo { add("a move of the state didn't finish", "state move \(name) \(command: "--to \(store)")") }
-        if state.restoring != nil { add("a restore didn't finish", "restore cluster \(name) --yes") }
-        if history.isRotating {
-            add("a rotation didn't finish, so the old keys are still valid", "rotate cluster \(name) --yes")
-        } else if let command = history.forcedRollCommand {
-            work.append(warning("unfinished", "a forced rolling update didn't finish", "finish it: \(command)"))
-        } else if state.rolling != nil {
-            // Earlier releases didn't record whether the update was limited to a pool or a role.
-            add(
-                "a forced rolling update didn't finish", "rolling-update cluster \(name) --all --yes",
-                lead: "run the same command again; or, for the rest of the whole cluster")
-        }
-        if let target = history.upgradeTarget { add("the upgrade to Kubernetes \(target) didn't finish", "upgrade cluster \(name) --yes") }
-        return work
+        history.unfinished.compactMap(\.warning).map { warning("unfinished", $0.cause, $0.remedy) }
     }
 
     private var reboots: [Warning] {

@@ -162,7 +162,7 @@ extension KeeperObservation {
         policy = state.desired.spec.repair ?? RepairSpec()
         exemptPools = Set(state.desired.spec.pools.filter { $0.repair == false }.map(\.name))
         controlPlaneCount = state.desired.spec.controlPlane.count
-        begun = isRotating ? "a rotation of keys" : Self.begun(state)
+        begun = UnfinishedWork(state, isRotating: isRotating).items.first?.title
         isOnlyPlanned = state.isOnlyPlanned && !state.deleting && state.movingTo == nil && state.restoring == nil
         createsMachines = state.desired.spec.cloud.provider.traits.createsMachines
         outdated = Self.outdatedPools(of: state.refreshed(by: seen.cloud), records: records)
@@ -207,15 +207,6 @@ extension KeeperObservation {
         if record?.status == .running, !entry.isNode || node?.isReady == true { return .healthy }
         if case .unreachable = host { return .hung }
         return .notReady
-    }
-
-    private static func begun(_ state: ClusterState) -> String? {
-        if state.deleting { return "a delete" }
-        if state.movingTo != nil { return "a move of the state" }
-        if state.restoring != nil { return "a restore" }
-        if !state.etcd.isInitialised { return "a create" }
-        if state.isBetweenReleases { return "an upgrade" }
-        return state.rolling == nil ? nil : "a rolling update"
     }
 }
 

@@ -1,0 +1,66 @@
+public import ClusterModel
+
+/// The operations that were begun on a cluster and not finished. `validate`, `status` and the keeper all take them from here.
+public struct UnfinishedWork: Sendable {
+    public struct Item: Sendable {
+        /// For example `an upgrade`.
+        public var title: String
+        /// Nil if a health check has its own finding about the machines concerned.
+        var warning: (cause: String, remedy: String)?
+    }
+
+    private let state: ClusterState
+    private let isRotating: Bool
+    private let upgradeTarget: KubernetesVersion?
+    private let lastRoll: RollRequest?
+
+    /// The last two parameters come from the notes. Without them, the list still has everything that leaves machines half changed.
+    public init(_ state: ClusterState, isRotating: Bool, upgradeTarget: KubernetesVersion? = nil, lastRoll: RollRequest? = nil) {
+        (self.state, self.isRotating, self.upgradeTarget, self.lastRoll) = (state, isRotating, upgradeTarget, lastRoll)
+    }
+
+    public var items: [Item] {
+        var items: [Item] = []
+        func add(_ title: String, cause: String? = nil, _ command: String, lead: String = "finish it") {
+            items.append(Item(title: title, warning: (cause ?? "\(title) didn't finish", "\(lead): \(command)")))
+        }
+        if state.deleting { add("a delete", command("delete")) }
+        if let store = state.movingTo { add("a move of the state", ["slipway", "state", "move", state.name, "--to", store].shellWords) }
+        if state.restoring != nil { add("a restore", command("restore")) }
+        if isRotating { add("a rotation of keys", cause: "a rotation didn't finish, so the old keys are still valid", command("rotate")) }
+        if !state.etcd.isInitialised { items.append(Item(title: "a create")) }
+        if let upgradeTarget {
+            add("an upgrade", cause: "the upgrade to Kubernetes \(upgradeTarget) didn't finish", command("upgrade"))
+        } else if state.isBetweenReleases {
+            items.append(Item(title: "an upgrade"))
+        }
+        guard !isRotating, state.rolling != nil else { return items }
+        // Earlier releases didn't record whether the update was limited to a pool or a role.
+        let known = commandFinishingRoll(after: nil)
+        add(
+            "a rolling update", cause: "a forced rolling update didn't finish", known ?? command("rolling-update", ["--all"]),
+            lead: known == nil ? "run the same command again; or, for the rest of the whole cluster" : "finish it")
+        return items
+    }
+
+    private func command(_ verb: String, _ options: [String] = []) -> String {
+        (["slipway", verb, "cluster", state.name] + options + ["--yes"]).shellWords
+    }
+
+    /// Returns the command that finishes an interrupted replacement of machines, or nil if there is none or its options are unknown.
+    /// - Parameter unfinished: The verb of the last run, if it was killed or interrupted.
+    public func commandFinishingRoll(after unfinished: String?) -> String? {
+        if isRotating, state.rolling != nil { return command("rotate") }
+        switch unfinished {
+        case "reconcile": return command("reconcile")
+        // Without a target, the same command would go on to the next release.
+        case "upgrade": return upgradeTarget == nil ? nil : command("upgrade")
+        default: break
+        }
+        // The state marks a forced update until it is finished or abandoned.
+        guard let lastRoll, lastRoll.isForced == (state.rolling != nil) else { return nil }
+        guard lastRoll.isForced || unfinished == "rolling-update" else { return nil }
+        if let machine = lastRoll.machine, state.machines[machine] == nil { return nil }
+        return command("rolling-update", lastRoll.options)
+    }
+}
