@@ -352,7 +352,7 @@ import Testing
             // After the first two minutes, one ready pod ends the wait.
             #expect(startSeconds == 60 ? readyPods(harness).count == 2 : !readyPods(harness).isEmpty)
             #expect(!harness.events.all.contains { $0.message.hasPrefix("warning:") })
-            #expect(harness.events.all.contains { $0.message.contains("gives up in") } == (startSeconds == 300))
+            #expect(harness.events.all.contains { $0.message.contains("waits another") } == (startSeconds == 300))
         }
     }
 

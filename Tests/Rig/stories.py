@@ -33,7 +33,7 @@ def causes(cluster: Cluster) -> dict[str, str]:
 
 
 def explains_wait(line: str) -> bool:
-    return "gives up in" in line
+    return "waits another" in line
 
 
 @story
@@ -103,7 +103,9 @@ def rerun_keeps_the_quorum(cluster: Cluster) -> None:
     assert not cluster.monitor.dips, f"ready pods fell to {cluster.monitor.dips}"
     assert run.code != 0 and run.says("2 of 3 pods")
     cluster.resize("small")
-    assert cluster.roll().code == 0 and list(cluster.workers().values()) == ["small"] * 3 and not cluster.monitor.dips
+    run = cluster.roll()
+    assert run.code == 0 and list(cluster.workers().values()) == ["small"] * 3 and not cluster.monitor.dips
+    assert run.says("the former size is back, but 2 of 3 pods")
 
 
 @story
@@ -234,3 +236,26 @@ def compressed_lists(cluster: Cluster) -> None:
     cluster.deploy(App("web", 2, pod_spec={"containers": [container]}))
     cluster.resize("medium")
     expect_clean_roll(cluster, "medium")
+
+
+@story
+def daemon_too_large(cluster: Cluster) -> None:
+    cluster.create(nodes=(2, "medium"))
+    cluster.deploy(App("agent", 2, "DaemonSet", mebibytes=2048), App("spare", 2, mebibytes=500, priority="placeholder"))
+    cluster.resize("small")
+    assert causes(cluster) == {"agent": "no-room", "spare": "preempted"}
+    assert cluster.roll().code == 77 and list(cluster.workers().values()) == ["medium"] * 2
+
+
+@story
+def rerun_waits_for_the_daemon(cluster: Cluster) -> None:
+    cluster.create(nodes=(2, "small"))
+    app = App("agent", 2, "DaemonSet")
+    cluster.deploy(app)
+    before = cluster.workers()
+    app.can_start = False
+    cluster.resize("medium")
+    # The first run gives up and uncordons, so the second is free to choose the other machine.
+    assert cluster.roll().code == 77
+    run = cluster.roll(kill_at=explains_wait)
+    assert before.keys() <= cluster.workers().keys() and run.says("DaemonSet pod isn't ready")

@@ -71,13 +71,13 @@ extension ClusterDriver {
     ) async throws -> StepOutcome {
         do {
             if options.deletesVolumes != true { try await refuseVolumes(on: name, state: state, cluster: cluster) }
-            try await waitUntilPodsCanMove(from: name, options, state: state, context: context)
+            let wait = ApplicationWait(node: name, state: state, cluster: cluster, context: context, kubelets: kubelets)
+            try await waitUntilPodsCanMove(from: wait, options)
             // A control plane node waits later, when it is removed from the API endpoint.
             let isExcludedFromLoadBalancers =
                 state.machines[name]?.role == .worker ? try await find(name, cluster)?.isExcludedFromLoadBalancers == true : false
             let targets = TargetWait(isExcludedFromLoadBalancers ? cloud?.loadBalancerService : nil)
             try await targets.untilDraining(name, state: state, context: context)
-            let wait = ApplicationWait(node: name, state: state, cluster: cluster, context: context, kubelets: kubelets)
             let hasKubelet = try await evict(from: wait, options)
             try await applications?.finishDrain(wait)
             // Only kubelet unmounts volumes.
@@ -91,7 +91,8 @@ extension ClusterDriver {
         }
     }
 
-    private func waitUntilPodsCanMove(from name: String, _ options: DrainOptions, state: ClusterState, context: StepContext) async throws {
+    private func waitUntilPodsCanMove(from wait: ApplicationWait, _ options: DrainOptions) async throws {
+        let (name, state, context) = (wait.node, wait.state, wait.context)
         let lines = ProgressOnChange(context.progress)
         let timeout = min(Self.readyTimeout / .seconds(1), options.isForced == true ? Double(options.timeout.value) : .infinity)
         let deadline = context.run.now().addingTimeInterval(timeout)
@@ -103,6 +104,10 @@ extension ClusterDriver {
                     hint: "\(blocker.remedy); then run the same command again; --force-drain drains the node anyway")
             }
             lines.report("waiting: \(blocker.address): \(blocker.cause)")
+            let left = deadline.timeIntervalSince(context.run.now())
+            await wait.explain(blocker.address, waited: timeout - left, left: left, wayOut: blocker.remedy) {
+                "\(blocker.address): \(blocker.cause)"
+            }
             try await context.run.pause(.seconds(2))
         }
     }

@@ -67,7 +67,7 @@ extension ClusterSession {
     /// - Throws: `.refused` if the plan takes an application down without the user's consent.
     func refuseOutages(_ plan: Plan, accepting: String?) async throws {
         let refused = (plan.outages ?? []).filter(\.needsConsent)
-        guard let first = refused.first else { return }
+        guard let first = refused.first(where: { $0.remedy != nil }) ?? refused.first else { return }
         let state = try await session.known()
         let named = refused.prefix(5).map { "\($0.application): \($0.explanation)" }
         let remedy =
@@ -81,7 +81,8 @@ extension ClusterSession {
             }
         let flag = ([accepting].compactMap(\.self) + [Plan.Consent.skipPodWait.rawValue]).joined(separator: " ")
         throw SlipwayError(
-            .refused, at: first.nodes.first.map { Address(.node, $0) }, doing: "checking that applications stay up",
+            .refused, at: first.cause == .noRoom ? nil : first.nodes.first.map { Address(.node, $0) },
+            doing: "checking that applications stay up",
             cause: named.joined(separator: "; ") + (refused.count > named.count ? "; and \(refused.count - named.count) more" : ""),
             hint: "\(first.remedy ?? remedy); to allow the downtime: \(flag)"
                 + (first.cause == .limit ? "" : "; to exempt only this one: \(first.application.exemption(using: state.kubectl))"))

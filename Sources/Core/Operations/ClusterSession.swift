@@ -38,10 +38,14 @@ struct ClusterSession: Sendable {
         private(set) var formerNodes: [Application: Set<String>]?
         /// The baseline that the command is held to.
         private(set) var baseline: Baseline?
+        /// The baseline of a change that the command takes back.
+        private(set) var droppedBaseline: Baseline?
         /// The saved plan whose limits apply to this session.
         private(set) var review: PlanReview?
         /// The record of earlier attempts to apply the session's saved plan, or nil on the first attempt.
         private(set) var startedPlan: StartedPlan?
+
+        func drop(_ baseline: Baseline?) { droppedBaseline = baseline }
 
         func hold(to baseline: Baseline?) { self.baseline = baseline }
 

@@ -12,7 +12,8 @@ extension Phases {
         guard ![.stop, .delete].contains(run.command) else { return }
         let own = Baseline(before: plan, towards: desired.spec, state: try await open.session.known(), seen: seen)
         let stored = try await open.notes().baseline
-        let baseline = isBaselineWaived ? nil : binding(stored)?.including(own) ?? own
+        let earlier = await binding(stored)
+        let baseline = isBaselineWaived ? nil : earlier?.including(own) ?? own
         if baseline != stored { try await open.note(.baseline(baseline)) }
         await open.memory.hold(to: baseline)
     }
@@ -21,7 +22,7 @@ extension Phases {
     /// - Throws: `.failed` if one stays there.
     func verifyBaseline() async throws {
         guard let stored = try await open.notes().baseline else { return }
-        if let baseline = binding(stored), !isBaselineWaived {
+        if let baseline = await binding(stored), !isBaselineWaived {
             let state = try await open.session.known()
             let cluster = try await open.clusterAccess(state)
             let harms = try await open.awaitingApplications(in: cluster) { [clock = open.context.run] in
@@ -38,6 +39,19 @@ extension Phases {
         try await open.note(.baseline(nil))
     }
 
+    /// Names the applications that taking a change back hasn't cured. Going back must always work, so this fails nothing.
+    func warnOfRemainingHarm() async {
+        guard let baseline = await open.memory.droppedBaseline else { return }
+        do {
+            let cluster = try await open.clusterAccess(open.session.known())
+            for harm in try await baseline.harms(in: cluster, now: open.context.run.now()) {
+                open.context.say("warning: the former size is back, but \(await harm.status.explaining(harm.problem, cluster: cluster))")
+            }
+        } catch {
+            open.context.say("warning: applications may still lack pods: \(SlipwayError(wrapping: error, doing: "reading them").cause)")
+        }
+    }
+
     /// Drops the baseline if the run has harmed nothing, so that the change isn't blamed for later failures. In doubt, it stays.
     func dropBaselineIfUnharmed() async {
         guard let baseline = await open.memory.baseline, !open.context.interrupt.isRequested,
@@ -50,8 +64,10 @@ extension Phases {
     /// A restore brings back other pods than the baseline knows.
     private var isBaselineWaived: Bool { run.drain.skipsPodWait == true || run.command == .restore }
 
-    private func binding(_ stored: Baseline?) -> Baseline? {
-        run.command.appliesSpec && stored?.isTakenBack(by: desired.spec) == true ? nil : stored
+    private func binding(_ stored: Baseline?) async -> Baseline? {
+        guard run.command.appliesSpec, stored?.isTakenBack(by: desired.spec) == true else { return stored }
+        await open.memory.drop(stored)
+        return nil
     }
 }
 

@@ -144,6 +144,7 @@ struct Phases {
         if command.awaitsApplications {
             try await verifyBaseline()
             try await awaitApplications(after: results.map(\.plan), isResumed: isResumed)
+            await warnOfRemainingHarm()
         } else {
             await dropBaselineIfUnharmed()
         }

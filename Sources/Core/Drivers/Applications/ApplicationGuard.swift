@@ -45,8 +45,10 @@ package final class ApplicationGuard: Sendable {
     let harmed: HarmedApplications
     /// The machines that accepted a login when the plan was created. Removing any other is a repair.
     let reachedMachines: Set<String>
-    /// The working nodes that no earlier run has begun to drain. The return of any other node may be what an application waits for.
-    private let untouchedNodes: Set<String>
+    /// The nodes whose drain is no repair.
+    private let workingNodes: Set<String>
+    /// The nodes that an earlier run has begun to drain.
+    private let begunNodes: Set<String>
     private let budgeted: Set<Application>
     private let isForced: Bool
     /// The outages that can't be avoided. The preview has shown them.
@@ -70,8 +72,8 @@ package final class ApplicationGuard: Sendable {
         let withoutKubelet = servingNodes.filter { seen?.hosts[$0]?.facts?.lacksKubelet == true }
         harmed = HarmedApplications(baseline, pods: seen?.cluster.workload?.pods)
         reachedMachines = running.filter { seen?.hosts[$0]?.facts != nil }
-        untouchedNodes = servingNodes.intersection(reachedMachines).subtracting(withoutKubelet)
-            .subtracting(nodes.filter { $0.annotations[DesiredNode.cordonAnnotation] != nil }.map(\.name))
+        workingNodes = servingNodes.intersection(reachedMachines).subtracting(withoutKubelet)
+        begunNodes = Set(nodes.filter { $0.annotations[DesiredNode.cordonAnnotation] != nil }.map(\.name))
         budgeted = Set((seen?.cluster.workload?.allowedDisruptions ?? [:]).keys)
         let ledger = PodLedger(
             stoppedNodes: known.subtracting(running), nodesWithoutKubelet: withoutKubelet, pods: seen?.cluster.workload?.pods ?? [])
@@ -106,7 +108,11 @@ package final class ApplicationGuard: Sendable {
         let groups = state.withLock { state in
             pods.filter { action == .restart ? state.ledger.mayServe($0) : state.ledger.isUp($0) }
         }.guarded
-        if action == .drain || action == .change && !groups.isEmpty, untouchedNodes.contains(node) { try await harmed.awaitRecovery(wait) }
+        // The return of a node that is half drained may be what the harmed applications wait for.
+        let isAwaited = begunNodes.contains(node) && !returnPoints.removed.contains(node)
+        if action == .drain || action == .change && !groups.isEmpty, workingNodes.contains(node), !isAwaited {
+            try await harmed.awaitRecovery(isNodeLeaving: begunNodes.contains(node), wait)
+        }
         guard !groups.isEmpty else { return }
         if action == .drain, !isForced { try await checkNewPods(of: groups, wait) }
         let isReserved = try await wait.until("checking that applications keep a ready pod", givesUp: isForced) {
@@ -307,7 +313,7 @@ package final class ApplicationGuard: Sendable {
         try await awaitStartingReplacements(wait)
         guard returnPoints.removed.contains(wait.node) else { return }
         try await settle(movingApplications(on: wait.node), isNodeLeaving: true, wait)
-        if state.withLock({ !$0.ledger.nodesWithoutKubelet.contains(wait.node) }), servingNodes.contains(wait.node) {
+        if workingNodes.contains(wait.node) {
             try await harmed.awaitRecovery(isNodeLeaving: true, wait)
         }
     }

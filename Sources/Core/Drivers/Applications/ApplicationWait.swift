@@ -8,8 +8,8 @@ struct ApplicationWait: Sendable {
     enum Obstacle: Sendable {
         /// Another node of this run goes first. The wait has no timeout, because that node's own steps have theirs.
         case turn(Interrupt, String)
-        /// Something that ends by itself.
-        case delay(String)
+        /// Something that ends by itself: after `left` seconds, or else once the wait has lasted as long as a pod may take to start.
+        case delay(String, left: TimeInterval? = nil)
         /// Pods that have to become ready. `isProgressing` is true if other steps may still bring that about.
         case pods(ApplicationStatus, String, isProgressing: Bool, controller: PodObservation.Controller? = nil)
         /// Something that waiting doesn't change.
@@ -17,7 +17,7 @@ struct ApplicationWait: Sendable {
 
         var problem: String {
             switch self {
-            case .turn(_, let text), .delay(let text), .pods(_, let text, _, _), .final(_, let text): text
+            case .turn(_, let text), .delay(let text, _), .pods(_, let text, _, _), .final(_, let text): text
             }
         }
     }
@@ -71,7 +71,11 @@ struct ApplicationWait: Sendable {
     /// - Throws: `.refused` once the obstacle has lasted too long. A pod that is starting gets more time, as it may be pulling its image.
     func refuseIfOverdue(_ obstacle: Obstacle, doing: String, waited: TimeInterval) async throws {
         switch obstacle {
-        case .turn, .delay: return
+        case .turn: return
+        case .delay(let problem, let left):
+            await explain(
+                doing, waited: waited, left: left ?? NewestPod.startTimeout - waited, wayOut: "--skip-pod-wait doesn't wait for pods"
+            ) { problem }
         case .final(let status, let problem):
             throw await status.refusal(doing: doing, problem: problem, controller: nil, state: state, cluster: cluster)
         case .pods(let status, let problem, let isProgressing, let controller):

@@ -20,8 +20,9 @@ struct NewestPod {
         let age = max(now.timeIntervalSince1970 - Double(pod.created), waited)
         let cannotStart = pod.predictsFailure(of: pods)
         let counts = "\(status.ready) of \(status.wanted) pods of \(status.application) are ready"
-        if age < (cannotStart && pod.isStarting ? Self.pullTimeout : Self.startTimeout) {
-            obstacle = .delay("\(counts), and \(pod.name) is starting")
+        let left = (cannotStart && pod.isStarting ? Self.pullTimeout : Self.startTimeout) - age
+        if left > 0 {
+            obstacle = .delay("\(counts), and \(pod.name) is starting" + (pod.waiting.map { ": \($0)" } ?? ""), left: left)
         } else if cannotStart {
             obstacle = .final(status, "\(counts), and its new pods don't start")
         } else {

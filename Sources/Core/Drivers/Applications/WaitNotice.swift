@@ -6,6 +6,6 @@ package enum WaitNotice {
     package static let delay = 25.0
 
     package static func text(_ cause: String, left: Double, wayOut: String) -> String {
-        "\(cause); Slipway gives up in \(Seconds(max(0, Int(left)))), and Ctrl-C is safe; \(wayOut)"
+        "\(TerminalText.clean(cause)); Slipway waits another \(Seconds(max(0, Int(left)))), and Ctrl-C is safe; \(wayOut)"
     }
 }

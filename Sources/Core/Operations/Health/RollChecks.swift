@@ -14,8 +14,16 @@ struct RollChecks: Sendable {
         self.prober = prober
         self.broken = broken
         let desiredMachines = state.machines.values.map(\.design) + plan.newMachines
-        successors = Dictionary(
+        var successors = Dictionary(
             desiredMachines.compactMap { design in design.replaces.map { ($0, design.name) } }, uniquingKeysWith: { $1 })
+        // A rerun may remove another machine than the one for which the earlier run created a replacement.
+        let drained = plan.targets(of: .drainNode)
+        let earlier = state.machines.values.filter {
+            state.machines[$0.replaces ?? ""] != nil && !drained.contains($0.name) && !broken.contains($0.name)
+        }
+        let byPool = Dictionary(earlier.map { ($0.pool, $0.name) }, uniquingKeysWith: max)
+        for name in drained where successors[name] == nil { successors[name] = state.machines[name].flatMap { byPool[$0.pool] } }
+        self.successors = successors
     }
 
     /// Returns the problems that would keep pods from working on a machine.

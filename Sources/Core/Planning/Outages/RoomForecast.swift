@@ -27,7 +27,10 @@ struct RoomForecast {
             guard let pool = pools.first(where: changed.contains) ?? pools.first else { return nil }
             if let known = remedies[pool] { return known }
             let command = smallestCount(of: pool).map {
-                "make room with: slipway set cluster \(input.state.name) pools.\(pool).count=\($0)"
+                // A spec from a file would overwrite what `set` stores.
+                input.spec.pools == input.state.desired.spec.pools
+                    ? "make room with: slipway set cluster \(input.state.name) pools.\(pool).count=\($0)"
+                    : "make room with count: \($0) for pool \(pool) in the spec"
             }
             remedies[pool] = .some(command)
             return command
@@ -40,7 +43,7 @@ struct RoomForecast {
                 shortage.map { explanation(of: $0, pod: pod) } ?? "pods may stay pending and stop the command, because \(obstacle.reason)",
                 needsConsent: shortage.map { !mayGrow(outOf: $0, pod: pod) } == true && !isRepair && input.drain.skipsPodWait != true)
             if case .size = shortage {
-                outage.remedy = "choose a larger type, or lower the requests"
+                outage.remedy = Self.largerType
             } else {
                 outage.remedy = remedy(for: pod)
             }
@@ -51,7 +54,9 @@ struct RoomForecast {
             outages.append(Outage(application, .blocked, pods: [layout.pods[pod]], explanation, needsConsent: false))
             outages[outages.count - 1].remedy = remedy(for: pod)
         }
-        for (application, (pod, other)) in findings.preempted where findings.pending[application] == nil {
+        outages += crowdedDaemons(needConsent: !isRepair && input.drain.skipsPodWait != true) + placeholders
+        let named = ignored.union(outages.filter { $0.cause == .noRoom }.map(\.application))
+        for (application, (pod, other)) in findings.preempted where !named.contains(application) {
             let name = layout.pods[other].application?.description ?? layout.pods[other].title
             let explanation = "may be down for a while, because \(name) has a higher priority and needs the room"
             outages.append(Outage(application, .preempted, pods: [layout.pods[pod]], explanation, needsConsent: false))
@@ -59,21 +64,59 @@ struct RoomForecast {
         return outages
     }
 
+    /// The DaemonSets that don't fit on a new or resized node, even without other pods. Those with the lowest priority stay out.
+    private func crowdedDaemons(needConsent: Bool) -> [Outage] {
+        let daemons = layout.arrivingDaemons.filter { layout.pods[$0].isServing && !input.isExempt(layout.pods[$0]) }
+        var found: [Application: Outage] = [:]
+        for case (let node?, let numbers) in Dictionary(grouping: daemons, by: { layout.places[$0] }).sorted(by: {
+            $0.key ?? 0 < $1.key ?? 0
+        }) {
+            guard var left = layout.nodes[node].model.allocatable, let type = layout.nodes[node].machine?.instanceType else { continue }
+            for pod in numbers.map({ layout.pods[$0] }).sorted(by: { $0.priority > $1.priority }) {
+                if left.multiples(of: pod.requests) > 0 {
+                    left = left - pod.requests
+                } else if let application = pod.application, found[application] == nil {
+                    found[application] = Outage(
+                        application, .noRoom, pods: [pod], Self.tooSmall(type, for: pod, room: left), needsConsent: needConsent)
+                    found[application]?.remedy = Self.largerType
+                }
+            }
+        }
+        return Array(found.values)
+    }
+
+    /// The rehearsal leaves these pods out, and the guard lets them stay pending.
+    private var placeholders: [Outage] {
+        let drained = input.plan.targets(of: .drainNode)
+        return input.pods.filter { $0.isPlaceholder && $0.isMovable && drained.contains($0.node ?? "") }.guarded.map { application, pods in
+            Outage(
+                application, .preempted, pods: pods, "may stay down, because no room is kept for a negative priority", needsConsent: false)
+        }
+    }
+
+    private static let largerType = "choose a larger type, or lower the requests"
+
+    private static func tooSmall(_ subject: String, for pod: PodObservation, room: ComputeResources) -> String {
+        "\(subject) is too small for the pod \(pod.name), which requests \(comparing(pod.requests, with: room))"
+    }
+
+    private static func comparing(_ requested: ComputeResources, with room: ComputeResources) -> String {
+        let amounts =
+            requested.memory > room.memory
+            ? "\(requested.memory >> 20) MiB of memory; \(room.memory >> 20) MiB" : "\(requested.milliCPUs)m of CPU; \(room.milliCPUs)m"
+        return "\(amounts) are left beside the system and DaemonSets"
+    }
+
     private func explanation(of shortage: Shortage, pod: Int) -> String {
         switch shortage {
-        case .size:
+        case .size(let room):
             let types = Set(
                 layout.destinations(of: pod).compactMap { layout.nodes[$0].machine }.map { $0.host == nil ? $0.instanceType : nil })
             let subject: String? = types.count == 1 ? types.first ?? nil : nil
-            return
-                "\(subject ?? "every remaining node") is too small for the pod \(layout.pods[pod].name), which requests \(layout.pods[pod].requests.words)"
+            return Self.tooSmall(subject ?? "every remaining node", for: layout.pods[pod], room: room)
         case .places(let needed, let available): return "the remaining nodes can take only \(available) of \(needed) such pods"
         case .total(let requested, let available):
-            let amounts =
-                requested.memory > available.memory
-                ? "\(requested.memory >> 20) MiB of memory, and those offer \(available.memory >> 20) MiB"
-                : "\(requested.milliCPUs)m of CPU, and those offer \(available.milliCPUs)m"
-            return "the pods that need the remaining nodes request \(amounts)"
+            return "the pods that need the remaining nodes request \(Self.comparing(requested, with: available))"
         }
     }
 

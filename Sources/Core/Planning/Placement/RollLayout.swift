@@ -18,6 +18,8 @@ struct RollLayout {
     private(set) var turns: [Turn] = []
     private(set) var pods: [PodObservation] = []
     private(set) var places: [Int?] = []
+    /// The pods that DaemonSets will create on new and changed nodes.
+    private(set) var arrivingDaemons = 0..<0
     /// Whether a command waits for each pod's replacement.
     private(set) var isProtected: [Bool] = []
     /// The sets of nodes that can mount a volume, and those of each pod's volumes.
@@ -39,7 +41,9 @@ struct RollLayout {
             let isWatched = pod.application.map { !$0.isDaemonSet && !ignored.contains($0) } == true && !input.isExempt(pod)
             add(pod, on: place, isProtected: isWatched && pod.isServing && place != nil && !down.contains(pod.node ?? ""))
         }
+        let observed = pods.count
         addDaemons(of: input.pods, to: remaining.filter { nodes[$0].isNew || numbers[nodes[$0].model.name] != $0 })
+        arrivingDaemons = observed..<pods.count
         addVolumes(destinations)
     }
 
@@ -74,7 +78,7 @@ struct RollLayout {
 
     private mutating func addDaemons(of observed: [PodObservation], to newNodes: [Int]) {
         for (_, all) in observed.filter({ !$0.isMovable }).byApplication.sorted(by: { $0.key < $1.key }) {
-            guard var daemon = all.first, !daemon.isPlaceholder else { continue }
+            guard var daemon = all.first(where: \.isServing) ?? all.first, !daemon.isPlaceholder else { continue }
             // The controller replaces a pod's node affinity with its node's name, so only the pools that have its pods show the original.
             let hosts = Set(all.compactMap(\.node))
             let pools = Set(nodes.filter { hosts.contains($0.model.name) }.map(\.machine?.pool))

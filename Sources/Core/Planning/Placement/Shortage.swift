@@ -2,8 +2,8 @@ import ClusterModel
 
 /// A proof that pods can't all run on the nodes that remain, however the scheduler arranges them. Only this justifies a refusal.
 enum Shortage {
-    /// The pod fits on no node, even alone.
-    case size
+    /// The pod fits on no node, even alone. The room is that of the node with the most memory.
+    case size(room: ComputeResources)
     /// Pods that are at least as large as this one outnumber the places for them.
     case places(needed: Int, available: Int)
     case total(requested: ComputeResources, available: ComputeResources)
@@ -43,7 +43,7 @@ enum Shortage {
             (own.needsNodeOfItsOwn ? siblings : 0, places.count { $0 > 0 }),
         ]
         if !free.values.contains(where: { $0.resources.multiples(of: own.requests) > 0 }) {
-            self = .size
+            self = .size(room: free.values.map(\.resources.clamped).max { $0.memory < $1.memory } ?? .zero)
         } else if available.multiples(of: requested) == 0 {
             self = .total(requested: requested, available: available)
         } else if let short = counts.first(where: { $0.needed > $0.available }) {
@@ -58,7 +58,7 @@ extension ComputeResources {
     fileprivate var clamped: ComputeResources { ComputeResources(milliCPUs: max(0, milliCPUs), memory: max(0, memory)) }
 
     /// Returns how many pods with these requests fit.
-    fileprivate func multiples(of requests: ComputeResources) -> Int {
+    func multiples(of requests: ComputeResources) -> Int {
         min(requests.milliCPUs > 0 ? milliCPUs / requests.milliCPUs : .max, requests.memory > 0 ? memory / requests.memory : .max)
     }
 }
