@@ -259,3 +259,11 @@ def rerun_waits_for_the_daemon(cluster: Cluster) -> None:
     assert cluster.roll().code == 77
     run = cluster.roll(kill_at=explains_wait)
     assert before.keys() <= cluster.workers().keys() and run.says("DaemonSet pod isn't ready")
+
+
+@story
+def placeholder_without_room(cluster: Cluster) -> None:
+    cluster.create(nodes=(1, "medium"))
+    cluster.deploy(App("spare", 2, "StatefulSet", mebibytes=1800, priority="placeholder"))
+    cluster.resize("small")
+    expect_clean_roll(cluster, "small")

@@ -55,7 +55,7 @@ package struct ApplicationStatus: Sendable {
             status.isCountGuessed = replicas == nil
         }
         // Placeholders are meant to be left without room.
-        if pods.contains(where: { $0.isPlaceholder && $0.isUnschedulable }) { status.needs.wanted = 0 }
+        if pods.contains(where: { $0.isPlaceholder && $0.isUnschedulable }) { status.needs = Availability(of: application, wanted: 0) }
         return status
     }
 
