@@ -3,8 +3,8 @@ import ClusterModel
 
 /// Evaluates pod affinity, anti-affinity and topology spread as the scheduler does. Pods and nodes are positions in the given lists.
 ///
-/// A pod that is evicted from a lost node keeps terminating for as long as its node is unreachable. The scheduler still counts it for affinity and anti-affinity,
-/// but not for topology spread.
+/// A pod that is evicted from a lost node keeps terminating for as long as its node is unreachable. The scheduler still counts it for
+/// affinity and anti-affinity, but not for topology spread.
 struct Neighbors {
     /// The differences between one scenario and the observed cluster.
     struct Changes {
