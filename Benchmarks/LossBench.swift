@@ -35,7 +35,9 @@ enum LossBench {
     private static func forecastResize() throws {
         var previous: (workers: Int, seconds: Double)?
         for workers in [Size.few / 5, Size.rolled] {
-            let cluster = try loaded(workers: workers)
+            var cluster = try loaded(workers: workers)
+            // Six pods can't each have a zone, and the rehearsal of a hopeless roll ends early.
+            cluster.observation.cluster.workload?.pods.removeAll { $0.traits?.rules?.antiAffinity.first?.topologyKey == zoneLabel }
             let resized = cluster.resized
             let plan = try Planner.roll(cluster.input(resized), .differing)
             var input = ForecastInput(plan, seen: cluster.observation, state: cluster.state, spec: resized.spec, drain: DrainOverrides())
