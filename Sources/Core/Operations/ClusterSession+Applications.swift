@@ -5,7 +5,7 @@ import Planning
 import StateStore
 import Synchronization
 
-/// What a command checks about applications when it is done.
+/// Checks that applications are running after a command's last step.
 extension ClusterSession {
     /// The time that applications get to run again after the last step.
     private static let recoveryTimeout: Duration = .seconds(300)
@@ -82,7 +82,7 @@ extension ClusterSession {
                     let isPending = pods.filter { !$0.isReady }.contains { pod in
                         started.contains(pod.node ?? "")
                             ? pod.waiting?.contains("BackOff") != true
-                            : isResumed && pod.isStarting && pod.traits?.created ?? 0 > since
+                            : isResumed && pod.isStarting && pod.created > since
                     }
                     return isPending ? nil : true
                 }

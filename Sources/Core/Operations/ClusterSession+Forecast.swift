@@ -3,7 +3,7 @@ import Drivers
 import Planning
 import StateStore
 
-/// What a command says about applications before it starts.
+/// Adds the expected outages to a plan, and refuses those that the user hasn't allowed.
 extension ClusterSession {
     /// Adds the applications that the plan takes down, and the consents that it carries.
     func addingOutages(to plan: Plan, towards desired: Cluster, seen: Observation, drain: DrainOverrides) async throws -> Plan {
@@ -41,7 +41,7 @@ extension ClusterSession {
             let baseline = try await notes().baseline, !baseline.isTakenBack(by: desired.spec)
         else { return [] }
         let cluster = try await clusterAccess(try await session.known().refreshed(by: seen.cloud))
-        return try await Harm.find(among: baseline.suspects(among: pods), in: cluster, now: context.run.now())
+        return try await baseline.harms(among: pods, in: cluster, now: context.run.now())
             .map { "\($0.problem); no further node is drained, and no machine deleted, until that is fixed" }
     }
 

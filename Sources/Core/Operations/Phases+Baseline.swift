@@ -72,15 +72,11 @@ extension Phases {
 }
 
 extension Baseline {
-    fileprivate func harms(in cluster: any ClusterAccess, now: Date) async throws -> [Harm] {
-        try await Harm.find(among: suspects(among: try await cluster.pods(namespace: nil)), in: cluster, now: now)
-    }
-
     /// Returns the condition of `validate` that fails while an application is below the baseline.
     func condition(among pods: [PodObservation], state: ClusterState, cluster: any ClusterAccess, now: Date) async throws
         -> ValidationReport.Condition
     {
-        let problems = try await Harm.find(among: suspects(among: pods), in: cluster, now: now).concurrentMap(atOnce: 8) { harm in
+        let problems = try await harms(among: pods, in: cluster, now: now).concurrentMap(atOnce: 8) { harm in
             ValidationReport.Problem(
                 Address(.cluster, state.name), await harm.status.explaining(harm.problem, cluster: cluster),
                 remedy(for: harm.entry.application, in: state))

@@ -45,11 +45,11 @@ package final class ApplicationGuard: Sendable {
     let harmed: HarmedApplications
     /// The machines that accepted a login when the plan was created. Removing any other is a repair.
     let reachedMachines: Set<String>
-    /// The nodes whose drain is no repair.
+    /// The ready nodes with a working login and kubelet. Draining any other node is a repair.
     private let workingNodes: Set<String>
     /// The nodes that an earlier run has begun to drain.
     private let begunNodes: Set<String>
-    private let budgeted: Set<Application>
+    private let allowedDisruptions: [Application: Int]
     private let isForced: Bool
     /// The outages that can't be avoided. The preview has shown them.
     private let announced: [Application: Outage]
@@ -74,7 +74,7 @@ package final class ApplicationGuard: Sendable {
         reachedMachines = running.filter { seen?.hosts[$0]?.facts != nil }
         workingNodes = servingNodes.intersection(reachedMachines).subtracting(withoutKubelet)
         begunNodes = Set(nodes.filter { $0.annotations[DesiredNode.cordonAnnotation] != nil }.map(\.name))
-        budgeted = Set((seen?.cluster.workload?.allowedDisruptions ?? [:]).keys)
+        allowedDisruptions = seen?.cluster.workload?.allowedDisruptions ?? [:]
         let ledger = PodLedger(
             stoppedNodes: known.subtracting(running), nodesWithoutKubelet: withoutKubelet, pods: seen?.cluster.workload?.pods ?? [])
         state = Mutex(State(ledger: ledger))
@@ -426,7 +426,7 @@ package final class ApplicationGuard: Sendable {
             .concurrentMap(atOnce: 8) { try await ApplicationStatus.read($0.0, discounting: $0.1, from: wait.cluster) }
             .compactMap { found in
                 guard var status = found else { return nil }
-                status.needs.hasBudget = budgeted.contains(status.application)
+                status.needs.allowedDisruptions = allowedDisruptions[status.application]
                 return status.proven(since: harmed.entries[status.application], now: Int(wait.context.run.now().timeIntervalSince1970))
             }
     }

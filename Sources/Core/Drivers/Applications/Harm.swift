@@ -12,7 +12,7 @@ package struct Harm: Sendable {
     }
 
     /// Returns those of the applications that are harmed now. One that its owner has deleted, exempted or scaled down isn't.
-    package static func find(among entries: [Baseline.Entry], in cluster: any ClusterAccess, now: Date) async throws -> [Harm] {
+    static func find(among entries: [Baseline.Entry], in cluster: any ClusterAccess, now: Date) async throws -> [Harm] {
         try await entries.concurrentMap(atOnce: 8) { entry -> Harm? in
             let found = try await ApplicationStatus.read(entry.application, discounting: entry.ready, from: cluster)
             guard var status = found?.proven(since: entry, now: Int(now.timeIntervalSince1970)), let pods = status.pods,
@@ -25,8 +25,15 @@ package struct Harm: Sendable {
 }
 
 extension Baseline {
+    /// Returns the applications that are below the baseline.
+    /// - Parameter pods: all pods of the cluster, if the caller has read them already.
+    package func harms(among pods: [PodObservation]? = nil, in cluster: any ClusterAccess, now: Date) async throws -> [Harm] {
+        let all = if let pods { pods } else { try await cluster.pods(namespace: nil) }
+        return try await Harm.find(among: suspects(among: all), in: cluster, now: now)
+    }
+
     /// Returns the applications that may be harmed, going by all pods. Only those need their controllers read.
-    package func suspects(among pods: [PodObservation]) -> [Entry] {
+    func suspects(among pods: [PodObservation]) -> [Entry] {
         let all = pods.filter { !$0.isFinished }.byApplication
         return entries.filter { entry in
             let own = all[entry.application] ?? []

@@ -18,13 +18,6 @@ struct KeeperFiles: Sendable {
         case request
     }
 
-    private struct Document<Body: Codable>: Codable {
-        var formatVersion = 1
-        /// The cluster's uid, so that a new cluster with the same name inherits nothing.
-        var uid: String
-        var body: Body
-    }
-
     private let cluster: String
     private let files: any FileStorage
 
@@ -89,9 +82,7 @@ struct KeeperFiles: Sendable {
     }
 
     private func decode<Body: Codable>(_ type: Body.Type, _ bytes: [UInt8], of file: File, uid: String?) throws -> Body? {
-        let decoder = JSONDecoder()
-        decoder.dateDecodingStrategy = .iso8601
-        guard let document = try? decoder.decode(Document<Body>.self, from: Data(bytes)), document.formatVersion == 1 else {
+        guard let document = try? KeeperJSON.decode(KeeperJSON.Document<Body>.self, from: bytes), document.formatVersion == 1 else {
             throw SlipwayError(
                 .refused, at: Address(.state, cluster), doing: "reading \(files.location)/\(path(file))",
                 cause: "it is damaged, or a newer Slipway wrote it", hint: "use that Slipway, or move the file away")
@@ -100,10 +91,7 @@ struct KeeperFiles: Sendable {
     }
 
     private func write<Body: Codable>(_ body: Body, _ file: File, uid: String) async throws {
-        let encoder = JSONEncoder()
-        encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]
-        encoder.dateEncodingStrategy = .iso8601
-        let bytes = Array(try encoder.encode(Document(uid: uid, body: body)))
+        let bytes = try KeeperJSON.encode(KeeperJSON.Document(uid: uid, body: body))
         try await files.write(path(file), bytes + [UInt8(ascii: "\n")])
     }
 }

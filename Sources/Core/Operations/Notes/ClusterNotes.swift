@@ -18,7 +18,7 @@ struct ClusterNotes: Codable, Equatable, Sendable {
     var upgradeTarget: KubernetesVersion?
     /// The request of the last rolling update that changed something.
     var lastRoll: RollRequest?
-    /// What was available before an unfinished change evicted pods.
+    /// Each application's number of ready pods before an unfinished change.
     var baseline: Baseline?
     /// The applications that `start` has to bring back. A stopped cluster can't be asked for them.
     var stoppedApplications: [Application]?

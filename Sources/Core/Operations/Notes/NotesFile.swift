@@ -1,15 +1,9 @@
 import ClusterModel
-import Foundation
 import StateStore
 
 /// A cluster's `notes.json`. It is stored with the keeper's files, because a keeper may read only its own folders.
 struct NotesFile: Sendable {
-    private struct Document<Body: Codable>: Codable {
-        var formatVersion = 1
-        /// The cluster's uid, so that a new cluster with the same name inherits nothing.
-        var uid: String
-        var body: Body
-    }
+    private typealias Document = KeeperJSON.Document
 
     var notes = ClusterNotes()
     private let cluster: ClusterIdentity
@@ -25,7 +19,7 @@ struct NotesFile: Sendable {
         self.cluster = cluster
         stored = try await store.keepers.read(Self.path(of: cluster.name))
         guard let stored else { return }
-        guard let document = try? Self.decode(Document<ClusterNotes>.self, from: stored), document.formatVersion == 1 else {
+        guard let document = try? KeeperJSON.decode(Document<ClusterNotes>.self, from: stored), document.formatVersion == 1 else {
             throw SlipwayError(
                 .refused, at: Address(.state, cluster.name), doing: "reading \(store.keepers.location)/\(Self.path(of: cluster.name))",
                 cause: "it is damaged, or a newer Slipway wrote it",
@@ -40,7 +34,7 @@ struct NotesFile: Sendable {
     /// Writes the notes, after a copy of the file that was read.
     /// - Throws: `.tryAgain` if the session has lost its lock on that store.
     func save(in store: any StateStore, holding session: any StateSession) async throws {
-        let bytes = try Self.encode(Document(uid: cluster.uid, body: unknownMembers().merging(try members(of: notes)) { $1 }))
+        let bytes = try KeeperJSON.encode(Document(uid: cluster.uid, body: unknownMembers().merging(try members(of: notes)) { $1 }))
         try await session.ensureHeld(for: .seconds(30))
         if let stored { try await store.keepers.write(Self.previousPath(of: cluster.name), stored) }
         try await store.keepers.write(Self.path(of: cluster.name), bytes + [UInt8(ascii: "\n")])
@@ -50,24 +44,11 @@ struct NotesFile: Sendable {
     private func unknownMembers() throws -> [String: JSONValue] {
         guard let stored, let storedNotes else { return [:] }
         let known = try members(of: storedNotes)
-        return try Self.decode(Document<[String: JSONValue]>.self, from: stored).body.filter { known[$0.key] == nil }
+        return try KeeperJSON.decode(Document<[String: JSONValue]>.self, from: stored).body.filter { known[$0.key] == nil }
     }
 
     private func members(of notes: ClusterNotes) throws -> [String: JSONValue] {
-        try Self.decode([String: JSONValue].self, from: Self.encode(notes))
-    }
-
-    private static func decode<Value: Decodable>(_ type: Value.Type, from bytes: [UInt8]) throws -> Value {
-        let decoder = JSONDecoder()
-        decoder.dateDecodingStrategy = .iso8601
-        return try decoder.decode(type, from: Data(bytes))
-    }
-
-    private static func encode(_ value: some Encodable) throws -> [UInt8] {
-        let encoder = JSONEncoder()
-        encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]
-        encoder.dateEncodingStrategy = .iso8601
-        return Array(try encoder.encode(value))
+        try KeeperJSON.decode([String: JSONValue].self, from: KeeperJSON.encode(notes))
     }
 }
 

@@ -1,6 +1,6 @@
 public import ClusterModel
 
-/// What an application needs in order to be available. The preview and the guard both decide by it.
+/// The rules for how many of an application's pods must stay ready. `OutageForecast` and `ApplicationGuard` both use them.
 public struct Availability: Sendable, Equatable {
     /// The seconds for which a replacement that has restarted must stay ready before it counts.
     public static let probation = 120
@@ -10,8 +10,8 @@ public struct Availability: Sendable, Equatable {
     public var minReadySeconds = 0
     /// Whether the controller creates a member only while all lower ones are ready.
     public var isOrdered = false
-    /// Whether the owner has said with a disruption budget how many pods may be down.
-    public var hasBudget = false
+    /// The number of evictions that its disruption budget allowed at planning time, or nil if it has no budget.
+    public var allowedDisruptions: Int?
 
     public init(of application: Application, wanted: Int) {
         self.application = application
@@ -19,7 +19,7 @@ public struct Availability: Sendable, Equatable {
     }
 
     /// Whether the members may form a quorum, so that only one of them may be missing at a time.
-    public var losesOneAtATime: Bool { application.kind == "StatefulSet" && !hasBudget && wanted > 2 }
+    public var losesOneAtATime: Bool { application.kind == "StatefulSet" && allowedDisruptions == nil && wanted > 2 }
 
     /// Returns the number of available pods that no eviction may go below.
     /// - Parameter usual: the number that was available before the evictions.

@@ -1,7 +1,7 @@
 public import ClusterModel
 
-/// What was available when a change first evicted pods. The store keeps it until no application is below it, so that a rerun can't take
-/// an earlier run's damage for the normal state.
+/// Each application's number of ready pods before a change first evicted any. It is stored until all of them have recovered, so that a
+/// rerun doesn't mistake an earlier run's damage for the normal state.
 public struct Baseline: Codable, Sendable, Equatable {
     public struct Entry: Codable, Sendable, Equatable {
         public var application: Application

@@ -25,7 +25,7 @@ public struct UnfinishedWork: Sendable {
             items.append(Item(title: title, warning: (cause ?? "\(title) didn't finish", "\(lead): \(command)")))
         }
         if state.deleting { add("a delete", command("delete")) }
-        if let store = state.movingTo { add("a move of the state", ["slipway", "state", "move", state.name, "--to", store].shellWords) }
+        if let store = state.movingTo { add("a move of the state", "slipway state move \(state.name) \(command: "--to \(store)")") }
         if state.restoring != nil { add("a restore", command("restore")) }
         if isRotating { add("a rotation of keys", cause: "a rotation didn't finish, so the old keys are still valid", command("rotate")) }
         if !state.etcd.isInitialised { items.append(Item(title: "a create")) }

@@ -109,7 +109,7 @@ extension LossAnalysis {
             guard let obstacle = obstacles[number] else { continue }
             fates[index].outcome = .pending
             fates[index].cause = .unschedulable(obstacle)
-            if obstacle != .selection, pods[number].traits?.rules?.priority ?? 0 > 0 {
+            if obstacle != .selection, pods[number].priority > 0 {
                 ignored["preemption of pods with a lower priority", default: []].insert(number)
             }
         }

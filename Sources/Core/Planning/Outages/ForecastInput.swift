@@ -2,14 +2,14 @@ public import ClusterModel
 
 /// The facts from which the effect of a plan on applications is predicted.
 public struct ForecastInput: Sendable {
-    var plan: Plan
+    let plan: Plan
     var seen: Observation
     let state: ClusterState
     let spec: ClusterSpec
     let drain: DrainOverrides
     /// The caller adds the hardware of `unknownTypes`.
     public var hardware: [String: Hardware] = [:]
-    /// What the controllers say that the caller has read. Any other application is taken to want the pods that it has.
+    /// The rules of the applications whose controllers were read. For the others, the current pod count is the desired one.
     public var needs: [Application: Availability] = [:]
     /// The applications whose controllers have `Application.exemptionAnnotation`.
     public var exempt: Set<Application> = []
@@ -53,13 +53,13 @@ public struct ForecastInput: Sendable {
 
     func isExempt(_ pod: PodObservation) -> Bool { pod.traits?.allowsDowntime == true || pod.application.map(exempt.contains) == true }
 
-    /// What each application needs.
+    /// The availability rules of every application.
     var availabilities: [Application: Availability] {
         let budgets = seen.cluster.workload?.allowedDisruptions ?? [:]
         let counts = Dictionary(pods.compactMap(\.application).map { ($0, 1) }, uniquingKeysWith: +)
         return counts.reduce(into: [:]) { all, item in
             all[item.key] = needs[item.key] ?? Availability(of: item.key, wanted: item.value)
-            all[item.key]?.hasBudget = budgets[item.key] != nil
+            all[item.key]?.allowedDisruptions = budgets[item.key]
         }
     }
 }

@@ -16,7 +16,7 @@ public struct KubeletAdmission: Sendable {
     /// Returns the node's pods that kubelet would reject, or nil if it admits all. It admits the oldest first.
     public func rejection(among pods: [PodObservation], on node: NodeObservation) -> (pods: [PodObservation], reason: String)? {
         let active = pods.filter { !$0.isFinished && !$0.isEnding }
-            .sorted { ($0.traits?.created ?? 0, $0.title) < ($1.traits?.created ?? 0, $1.title) }
+            .sorted { ($0.created, $0.title) < ($1.created, $1.title) }
         if let (limit, field) = podLimit(of: node), active.count > limit {
             return (
                 Array(active.dropFirst(limit)), "\(field) allows \(TerminalText.counted(limit, "pod")) and the node runs \(active.count)"

@@ -31,12 +31,11 @@ public struct OutageForecast {
         if !forecast.drains.isEmpty {
             let stranded = outages.filter { $0.cause == .nowhereToGo || $0.cause == .noOtherNode && input.plan.isDeferred }
             let pausing = Set(outages.filter { $0.cause == .noOtherNode }.map(\.application))
-            let budgets = input.seen.cluster.workload?.allowedDisruptions ?? [:]
             let more = RoomForecast(input, destinations: forecast.destinations, ignoring: Set(stranded.map(\.application))).outages
             // The guard holds back no pod of an application whose outage it has announced, but a budget does.
             outages += more.filter { outage in
                 let isGuarded = !pausing.contains(outage.application) && input.drain.skipsPodWait != true
-                return outage.cause != .blocked || isGuarded || budgets[outage.application] != nil
+                return outage.cause != .blocked || isGuarded || forecast.needs[outage.application]?.allowedDisruptions != nil
             }
             let lasting = Set(more.filter(\.needsConsent).map(\.application))
             outages.removeAll { $0.cause == .singleReplica && lasting.contains($0.application) }

@@ -56,11 +56,10 @@ struct DrainRehearsal {
             PodIndex(layout.pods), places: layout.places, nodes: layout.nodes.map(\.model), isOpen: layout.nodes.map(\.isOpen),
             reaches: layout.reaches)
         let ready = Dictionary(zip(applications, layout.isProtected).map { ($0, $1 ? 1 : 0) }, uniquingKeysWith: +)
-        let budgets = input.seen.cluster.workload?.allowedDisruptions ?? [:]
         allowances = input.availabilities.mapValues { needs in
             let count = ready[needs.application] ?? 0
             // An application that can't spare any has a warning of its own.
-            return max(1, min(count - needs.minimum(usual: count), budgets[needs.application] ?? .max))
+            return max(1, min(count - needs.minimum(usual: count), needs.allowedDisruptions ?? .max))
         }
     }
 
@@ -121,8 +120,8 @@ struct DrainRehearsal {
         let keyed = pods.map { pod in
             var key = scheduler.order(pod)
             // Evicted pods reach the scheduler one by one, so a high priority doesn't put them first.
-            key.1 = placesLargeFirst ? key.1 : -key.1
-            if placesLargeFirst { (key.2, key.3) = (-key.2, -key.3) }
+            key.rank = placesLargeFirst ? key.rank : -key.rank
+            if placesLargeFirst { (key.memory, key.cpu) = (-key.memory, -key.cpu) }
             return (key: key, pod: pod)
         }
         var displaced: [Int] = []

@@ -135,9 +135,9 @@ struct Rescheduler {
     }
 
     /// Pods that follow others come last. The real order within a priority is chance, and small pods first is the unlucky one.
-    func order(_ pod: Int) -> (Int, Int, Int, Int, Int) {
+    func order(_ pod: Int) -> (follows: Int, rank: Int, memory: Int, cpu: Int, pod: Int) {
         let (rules, requests) = (pods[pod].traits?.rules, pods[pod].requests)
-        return (rules?.affinity.isEmpty == false ? 1 : 0, -(rules?.priority ?? 0), requests.memory, requests.milliCPUs, pod)
+        return (rules?.affinity.isEmpty == false ? 1 : 0, -pods[pod].priority, requests.memory, requests.milliCPUs, pod)
     }
 
     private mutating func candidates(for pod: PodObservation, volumes: [Int]) -> (all: Candidates, withRoom: [[Int]]) {

@@ -227,7 +227,7 @@ struct RollForecast {
             }
         }
         let jobs = Set(
-            moving.filter { !$0.isEnding && $0.controller?.kind == "Job" }.map { "\($0.namespace)/\($0.controller?.name ?? "")" })
+            moving.filter { !$0.isEnding && $0.belongsToJob }.map { "\($0.namespace)/\($0.controller?.name ?? "")" })
         for job in jobs.sorted() {
             warnings.append("Job \(job) loses its pod on \(node), and fails if that exceeds its backoffLimit")
         }
