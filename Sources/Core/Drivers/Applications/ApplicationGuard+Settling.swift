@@ -1,0 +1,114 @@
+import ClusterModel
+import Foundation
+import Planning
+import Synchronization
+
+/// Waits for the replacements of the pods that a step has ended.
+extension ApplicationGuard {
+    func recordEnded(_ pod: PodObservation, on node: String) {
+        harmed.recordEvicted(pod)
+        change { state in
+            state.ledger.recordEnded(pod)
+            guard let application = pod.application, let outage = announced[application], outage.cause == .nowhereToGo,
+                outage.pods.contains(pod.name)
+            else { return }
+            state.ledger.writeOff(application, on: node, only: [pod.uid])
+        }
+    }
+
+    /// Ends a drain. If the node is being removed, waits until its evicted pods are ready elsewhere.
+    func finishDrain(_ wait: ApplicationWait) async throws {
+        change { if $0.needsRoom == wait.node { $0.needsRoom = nil } }
+        try await awaitStartingReplacements(wait)
+        guard returnPoints.removed.contains(wait.node) else { return }
+        try await settle(movingApplications(on: wait.node), isNodeLeaving: true, wait)
+        if workingNodes.contains(wait.node) {
+            try await harmed.awaitRecovery(isNodeLeaving: true, wait)
+        }
+    }
+
+    /// Waits for the pods that could move only once their Node was deleted. The machine still exists, so the change can be taken back.
+    func finishRemoval(_ wait: ApplicationWait) async throws {
+        let left = movingApplications(on: wait.node)
+        if !left.isEmpty { try await settle(left, wait) }
+        forget(applications(on: wait.node), on: wait.node, areLost: true)
+    }
+
+    private func movingApplications(on node: String) -> Set<Application> {
+        applications(on: node).filter { !$0.isDaemonSet && announced[$0]?.cause != .noOtherNode }
+    }
+
+    /// Gives the replacements for the pods of a node without kubelet time to start. The wait never fails, and it leaves out pods that have
+    /// no node or need a volume, because those may start only once the machine has stopped.
+    private func awaitStartingReplacements(_ wait: ApplicationWait) async throws {
+        guard let earlier = state.withLock({ $0.earlierPods.removeValue(forKey: wait.node) }) else { return }
+        let start = wait.context.run.now()
+        try await wait.until("waiting for the node's pods to be ready again") {
+            guard wait.context.run.now().timeIntervalSince(start) < NewestPod.startTimeout else { return nil }
+            for status in try await read(earlier.mapValues { _ in 0 }, wait) {
+                let new = (status.pods ?? []).filter { earlier[status.application]?.contains($0.uid) == false && !$0.isEnding }
+                if let pod = new.first(where: { !$0.isReady && $0.node != nil && $0.claims == nil }) {
+                    return .delay("\(pod.title) is starting")
+                }
+            }
+            return nil
+        }
+    }
+
+    /// Waits until the applications have as many ready pods as before, or as many as they now want if that is fewer.
+    /// - Parameter keepsExpectation: whether they are checked again when the node is back in service.
+    /// - Parameter isNodeLeaving: whether the Node is deleted next. Applications that only wait for that keep their reservations.
+    /// - Throws: `.refused` on timeout, with the reason why the pods aren't ready.
+    func settle(_ applications: Set<Application>, keepsExpectation: Bool = false, isNodeLeaving: Bool = false, _ wait: ApplicationWait)
+        async throws
+    {
+        let node = wait.node
+        let left = Mutex(applications)
+        let start = wait.context.run.now()
+        try await wait.until("waiting for the node's pods to be ready again") {
+            let open = left.withLock { $0 }
+            let statuses = try await read(Dictionary(uniqueKeysWithValues: open.map { ($0, 0) }), wait)
+            // In an application where only some pods are ever ready, a replacement may never be.
+            let awaitsReplacements = wait.context.run.now().timeIntervalSince(start) < NewestPod.startTimeout
+            let found: ApplicationWait.Obstacle? = change { state in
+                var obstacles: [ApplicationWait.Obstacle] = []
+                var unsettled: Set<Application> = []
+                for status in statuses {
+                    let application = status.application
+                    if let count = state.ledger.shortfall(status, on: node) {
+                        let problem = "\(count.ready) of \(max(count.least, status.wanted)) pods of \(application) are ready"
+                        if !isNodeLeaving || !status.awaitsEmptyDomain {
+                            obstacles.append(
+                                .pods(status, problem, isProgressing: false, controller: state.ledger.controller(of: application)))
+                        }
+                    } else if awaitsReplacements, let pod = state.ledger.startingReplacement(status, on: node) {
+                        obstacles.append(.delay("\(pod.title) is starting"))
+                    } else {
+                        continue
+                    }
+                    unsettled.insert(application)
+                }
+                for application in open.subtracting(unsettled) {
+                    state.ledger.release(application, on: node, keepsExpectation: keepsExpectation)
+                }
+                left.withLock { [unsettled] in $0 = unsettled }
+                return obstacles.first
+            }
+            // Most replacements are ready in time, and then their nodes needn't be read.
+            if awaitsReplacements { return found }
+            return await namingDownNode(in: found, isAboutNewest: true, wait)
+        }
+        change { _ = $0.inStep.remove(node) }
+        try await harmed.findPreempted(wait) { application in state.withLock { $0.ledger.reservedCount(of: application) > 0 } }
+    }
+
+    /// Ends the node's reservations without waiting.
+    /// - Parameter areLost: whether the pods are gone for good, as opposed to untouched.
+    func forget(_ applications: Set<Application>, on node: String, areLost: Bool) {
+        change { state in
+            for application in applications {
+                if areLost { state.ledger.writeOff(application, on: node) } else { state.ledger.release(application, on: node) }
+            }
+        }
+    }
+}
