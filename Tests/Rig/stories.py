@@ -3,7 +3,7 @@
 import re
 from collections.abc import Callable
 
-from api import holds_within, wait_until
+from api import holds_within, is_ready, wait_until
 from cluster import Cluster
 from workloads import App
 
@@ -267,3 +267,17 @@ def placeholder_without_room(cluster: Cluster) -> None:
     cluster.deploy(App("spare", 2, "StatefulSet", mebibytes=1800, priority="placeholder"))
     cluster.resize("small")
     expect_clean_roll(cluster, "small")
+
+
+@story
+def pod_crashes_on_a_later_node(cluster: Cluster) -> None:
+    """As when a resize is taken back: the only good pod is on the machine that goes first, and the other crashes because of its own."""
+    cluster.create(nodes=(2, "small"))
+    cluster.deploy(App("web", 2, is_apart=True))
+    crashing = max(cluster.pods(), key=lambda pod: pod["spec"]["nodeName"])
+    cluster.kubelets.containers[crashing["metadata"]["uid"]].run_time = 0
+    wait_until("the pod crashes", lambda: not all(map(is_ready, cluster.pods())))
+    cluster.monitor.begin(cluster.apps.values())
+    cluster.resize("medium")
+    expect_clean_roll(cluster, "medium")
+    assert all(map(is_ready, cluster.pods()))

@@ -4,16 +4,37 @@ import Synchronization
 
 /// Handles the pods on other nodes that hold up a step.
 extension ApplicationGuard {
-    /// Adds the application's pod on a node that is down, if there is one. That pod may still show as ready, and has no events.
+    /// Evicts the application's crashing pods if that may end the wait. Otherwise adds its pod on a node that is down, if there is one.
+    /// That pod may still show as ready, and has no events.
     /// - Parameter isAboutNewest: whether the wait is only for the newest pod that isn't ready.
-    func namingDownNode(
-        in obstacle: ApplicationWait.Obstacle?, isAboutNewest: Bool = false, _ wait: ApplicationWait
-    ) async -> ApplicationWait.Obstacle? {
-        guard case .pods(var status, let problem, let isProgressing, let controller)? = obstacle else { return obstacle }
+    func addressing(
+        _ obstacle: ApplicationWait.Obstacle?, isAboutNewest: Bool = false, _ wait: ApplicationWait
+    ) async throws -> ApplicationWait.Obstacle? {
+        guard case .pods(var status, let problem, let isProgressing, let controller)? = obstacle,
+            try await !evictCrashingPods(of: status, wait)
+        else { return obstacle }
         let pods: [PodObservation] = isAboutNewest ? [status.unreadyPod].compactMap(\.self) : status.pods ?? []
         guard let pod = await firstOnDownNode(among: pods, wait) else { return obstacle }
         status.stuckPod = pod
         return .pods(status, "\(problem); \(Self.downNodeProblem(pod))", isProgressing: isProgressing, controller: controller)
+    }
+
+    /// Evicts crashing pods from nodes whose drain is still to come, once for each node. The node may be the cause, as when a resize is
+    /// taken back, and its drain can't start while this step waits for those pods.
+    /// - Returns: whether a pod was evicted.
+    func evictCrashingPods(of status: ApplicationStatus, _ wait: ApplicationWait) async throws -> Bool {
+        let crashing = (status.pods ?? []).filter { pod in
+            pod.crash != nil && !pod.isReady && !pod.isEnding && DrainVerdict(pod, options: wait.drain) == .evict
+        }
+        var hasEvicted = false
+        for (node, pods) in Dictionary(grouping: crashing, by: { $0.node ?? "" }) where workingNodes.contains(node) {
+            guard state.withLock({ $0.undrained[node]?.insert(status.application).inserted }) == true else { continue }
+            for pod in pods where try await wait.cluster.evict(pod) == .accepted {
+                wait.context.progress("evicted \(pod.title) early, because it is crashing on \(node), which is drained later")
+                hasEvicted = true
+            }
+        }
+        return hasEvicted
     }
 
     func firstOnDownNode(among pods: [PodObservation], _ wait: ApplicationWait) async -> PodObservation? {

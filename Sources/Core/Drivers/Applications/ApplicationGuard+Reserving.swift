@@ -12,6 +12,7 @@ extension ApplicationGuard {
         let groups = state.withLock { state in
             pods.filter { action == .restart ? state.ledger.mayServe($0) : state.ledger.isUp($0) }
         }.guarded
+        if action == .drain { state.withLock { $0.undrained[node] = nil } }
         // The return of a node that is half drained may be what the harmed applications wait for.
         let isAwaited = begunNodes.contains(node) && !returnPoints.removed.contains(node)
         if action == .drain || action == .change && !groups.isEmpty, workingNodes.contains(node), !isAwaited {
@@ -29,7 +30,7 @@ extension ApplicationGuard {
                 if action == .drain, needsRoom(statuses, on: node, in: state) { state.needsRoom = node }
                 return nil
             }
-            return await namingDownNode(in: found, wait)
+            return try await addressing(found, wait)
         }
         if !isReserved { wait.context.warn("\(node): an application may lose its last ready pod, because of --force-drain") }
     }
@@ -84,6 +85,7 @@ extension ApplicationGuard {
             for var status in statuses {
                 let own = unchecked[status.application] ?? []
                 guard let newest = NewestPod(of: status, evicting: own, now: now, waited: now.timeIntervalSince(start)) else { continue }
+                if try await evictCrashingPods(of: status, wait) { return .delay("\(status.application) is replacing its crashing pods") }
                 guard let pod = await firstOnDownNode(among: [status.unreadyPod].compactMap(\.self), wait) else { return newest.obstacle }
                 status.stuckPod = pod
                 let problem = "\(newest.obstacle.problem); \(Self.downNodeProblem(pod))"
@@ -126,7 +128,7 @@ extension ApplicationGuard {
             }
             return held
         }
-        for (index, item) in held.enumerated() { held[index].obstacle = await namingDownNode(in: item.obstacle, wait) ?? item.obstacle }
+        for (index, item) in held.enumerated() { held[index].obstacle = try await addressing(item.obstacle, wait) ?? item.obstacle }
         let kept = Set(held.map { $0.pod.uid })
         return (due.filter { !kept.contains($0.uid) }, held)
     }
@@ -148,7 +150,7 @@ extension ApplicationGuard {
                 for status in statuses { state.ledger.reserve(groups[status.application] ?? [], status, on: node) }
                 return nil
             }
-            return await namingDownNode(in: found, wait)
+            return try await addressing(found, wait)
         }
     }
 

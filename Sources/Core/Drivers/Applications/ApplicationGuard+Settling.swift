@@ -96,7 +96,7 @@ extension ApplicationGuard {
             }
             // Most replacements are ready in time, and then their nodes needn't be read.
             if awaitsReplacements { return found }
-            return await namingDownNode(in: found, isAboutNewest: true, wait)
+            return try await addressing(found, isAboutNewest: true, wait)
         }
         change { _ = $0.inStep.remove(node) }
         try await harmed.findPreempted(wait) { application in state.withLock { $0.ledger.reservedCount(of: application) > 0 } }

@@ -33,6 +33,8 @@ package final class ApplicationGuard: Sendable {
         var needsRoom: String?
         /// Applications that have been checked for pods that don't start.
         var checked: Set<Application> = []
+        /// The nodes that this run has yet to drain, each with the applications whose crashing pods have been evicted from it early.
+        var undrained: [String: Set<Application>]
         /// For each node without kubelet, the UIDs of the pods that its applications had before the first eviction.
         var earlierPods: [String: [Application: Set<String>]] = [:]
         /// Requested, and replaced, whenever a reservation or a restart ends.
@@ -77,7 +79,7 @@ package final class ApplicationGuard: Sendable {
         allowedDisruptions = seen?.cluster.workload?.allowedDisruptions ?? [:]
         let ledger = PodLedger(
             stoppedNodes: known.subtracting(running), nodesWithoutKubelet: withoutKubelet, pods: seen?.cluster.workload?.pods ?? [])
-        state = Mutex(State(ledger: ledger))
+        state = Mutex(State(ledger: ledger, undrained: Dictionary(uniqueKeysWithValues: returnPoints.drained.map { ($0, []) })))
     }
 
     /// Follows the engine's events, so that no step waits for a node whose remaining steps won't run.

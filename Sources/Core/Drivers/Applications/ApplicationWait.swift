@@ -33,8 +33,8 @@ struct ApplicationWait: Sendable {
     let cluster: any ClusterAccess
     let context: StepContext
     let kubelets: KubeletCheck?
-    /// The time after which a wait that may give up does so.
-    var drainTimeout = UpdateSpec().drainTimeout
+    /// The options of the node's drain. A wait that may give up does so after their timeout.
+    var drain = DrainOptions()
     /// The seconds for which the API may be down, for example while its only server restarts.
     var outageTimeout = 120.0
 
@@ -58,7 +58,7 @@ struct ApplicationWait: Sendable {
                 }
                 lastAnswer = context.run.now()
                 let waited = lastAnswer.timeIntervalSince(start)
-                if givesUp, waited >= Double(drainTimeout.value) { return false }
+                if givesUp, waited >= Double(drain.timeout.value) { return false }
                 if !givesUp { try await refuseIfOverdue(obstacle, doing: doing, waited: waited) }
             } catch let error as SlipwayError where error.retry == .transient {
                 guard context.run.now().timeIntervalSince(lastAnswer) < outageTimeout else { throw error }

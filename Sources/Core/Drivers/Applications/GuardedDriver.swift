@@ -110,7 +110,7 @@ extension ClusterDriver {
         let state = await context.state()
         return ApplicationWait(
             node: node, state: state, cluster: try await api.access(state), context: context, kubelets: kubelets,
-            drainTimeout: drainOptions(for: node, state: state).timeout)
+            drain: drainOptions(for: node, state: state))
     }
 }
 
