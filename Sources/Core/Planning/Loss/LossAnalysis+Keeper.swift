@@ -30,7 +30,7 @@ extension LossAnalysis {
         var response = keeperResponses[key] ?? askKeeper(about: loss, hasAPI: hasAPI)
         keeperResponses[key] = response
         let holdsData = loss.nodes.contains { node in
-            (volumes.byFirstNode[node] ?? []).contains { volumes.byReach[$0].contains(where: \.isOfMachine) }
+            (volumes.byFirstNode[node] ?? []).contains { volumes.groups.all[$0].contains(where: \.isOfMachine) }
         }
         if holdsData, response.startsRepair { response.whileSilent += ", but leaves a machine with volumes on its disk to an operator" }
         return response

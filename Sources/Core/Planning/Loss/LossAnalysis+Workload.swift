@@ -5,27 +5,18 @@ import ClusterModel
 extension LossAnalysis {
     /// The volumes that only some nodes can mount.
     struct Volumes {
-        /// Each distinct set of nodes that are up and can mount a volume.
-        private(set) var reaches: [Set<Int>] = []
-        private(set) var byReach: [[BoundVolume]] = []
-        /// The position in `reaches`, by `NAMESPACE/CLAIM`.
-        private(set) var byClaim: [String: Int] = [:]
-        /// The reaches by their first node. A loss can strand only the volumes whose first node it includes.
+        let groups: VolumeGroups
+        /// The nodes that are up and can mount each group.
+        let reaches: [Set<Int>]
+        /// The groups by their first node. A loss can strand only the volumes whose first node it includes.
         private(set) var byFirstNode: [Int: [Int]] = [:]
 
         init(_ volumes: [BoundVolume], nodes: [String: Int], isUp: [Bool]) {
-            var known: [[String]: Int] = [:]
-            for volume in volumes {
-                let reach = known[volume.nodes] ?? reaches.count
-                if reach == reaches.count {
-                    known[volume.nodes] = reach
-                    let up = Set(volume.nodes.compactMap { nodes[$0] }.filter { isUp[$0] })
-                    reaches.append(up)
-                    byReach.append([])
-                    if let first = up.min() { byFirstNode[first, default: []].append(reach) }
-                }
-                byReach[reach].append(volume)
-                byClaim["\(volume.namespace)/\(volume.claim)"] = reach
+            let groups = VolumeGroups(volumes)
+            self.groups = groups
+            reaches = groups.all.indices.map { group in Set(groups.nodes(of: group).compactMap { nodes[$0] }.filter { isUp[$0] }) }
+            for (group, up) in reaches.enumerated() {
+                if let first = up.min() { byFirstNode[first, default: []].append(group) }
             }
         }
     }
@@ -63,7 +54,7 @@ extension LossAnalysis {
             for number in podsByNode[node] {
                 let pod = pods[number]
                 let toleration = pod.placement.evictionDelay(by: Self.unreachable)
-                let reaches: [Int] = (pod.claims ?? []).compactMap { volumes.byClaim["\(pod.namespace)/\($0)"] }
+                let reaches = volumes.groups.groups(of: pod)
                 for reach in reaches where stranded[reach] == nil { stranded[reach] = volumes.reaches[reach].isSubset(of: loss.nodes) }
                 let isStranded = reaches.contains { stranded[$0] == true }
                 if delay != nil, toleration != nil { evicted.append(number) }
@@ -207,7 +198,7 @@ extension LossAnalysis {
 
     func volumeFindings(_ loss: Loss) -> [Finding] {
         let stranded = loss.nodes.flatMap { volumes.byFirstNode[$0] ?? [] }.filter { volumes.reaches[$0].isSubset(of: loss.nodes) }
-        return stranded.flatMap { volumes.byReach[$0] }.map { volume -> Finding in
+        return stranded.flatMap { volumes.groups.all[$0] }.map { volume -> Finding in
             let copy = "replicate its data to another zone, or back it up"
             let place = volume.isOfMachine ? "its data is on the disk of \(volume.nodes.first ?? "")" : "no other node is in its zone"
             return Finding(

@@ -106,9 +106,11 @@ public struct OutageForecast {
         if !stranded.isEmpty {
             if let intolerance { return outage(.taint, stranded, "\(intolerance), and no other node can take them", needsConsent: true) }
             if plan.isDeferred(by: .hostInUse) { return outage(.noOtherNode, stranded, "down until the host has joined again") }
-            let volumes = stranded.map(destinations.boundVolumes)
+            let volumes = stranded.map(destinations.volumes.groups)
             // The user has agreed to lose those volumes, but not that the other replicas go with them.
-            let losesVolumes = volumes.allSatisfy { $0.contains(where: \.isOfMachine) } && (all.count == 1 || stranded.count < all.count)
+            let losesVolumes =
+                volumes.allSatisfy { $0.contains(where: destinations.volumes.isOfMachine) }
+                && (all.count == 1 || stranded.count < all.count)
             let isIdle = leavesNoWorker && application.namespace == Validation.systemNamespace
             return outage(
                 .nowhereToGo, stranded,

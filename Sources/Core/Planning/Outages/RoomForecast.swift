@@ -20,10 +20,10 @@ struct RoomForecast {
         let findings = DrainRehearsal.findings(in: layout, input: input)
         let broken = input.seen.brokenMachines(of: input.state)
         let isRepair = layout.turns.allSatisfy { broken.contains(layout.nodes[$0.drained].place) }
+        let changed = Set(layout.turns.compactMap { layout.nodes[$0.drained].machine?.pool })
         var remedies: [String: String?] = [:]
         func remedy(for pod: Int) -> String? {
             let pools = layout.destinations(of: pod).compactMap { layout.nodes[$0].machine?.pool }
-            let changed = Set(layout.turns.compactMap { layout.nodes[$0.drained].machine?.pool })
             guard let pool = pools.first(where: changed.contains) ?? pools.first else { return nil }
             if let known = remedies[pool] { return known }
             let command = smallestCount(of: pool).map {

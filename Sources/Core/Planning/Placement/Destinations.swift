@@ -24,7 +24,7 @@ struct Destinations {
 
     private struct Key: Hashable {
         var placement: PodPlacement
-        var claims: [String]
+        var volumes: [Int]
     }
 
     static let architectureLabel = "kubernetes.io/arch"
@@ -32,7 +32,9 @@ struct Destinations {
 
     var nodes: [Node] = []
     private let zones: [String: String]
-    private let volumes: [String: BoundVolume]
+    let volumes: VolumeGroups
+    /// The `reaches(among:)` of the plan's own nodes.
+    private var reaches: [Set<Int>] = []
     private var cache: [Key: Choice] = [:]
 
     init(after plan: Plan, seen: Observation) {
@@ -41,9 +43,7 @@ struct Destinations {
         let deleted = plan.targets(of: .deleteNode).subtracting(designs.keys)
         let stopped = Set(seen.cloud.machines.filter { $0.status != .running }.map(\.name))
         zones = observed.compactMapValues { $0.labels[DesiredNodes.zoneLabel] }
-        volumes = Dictionary(
-            (seen.cluster.workload?.boundVolumes ?? []).map { ("\($0.namespace)/\($0.claim)", $0) }, uniquingKeysWith: { first, _ in first }
-        )
+        volumes = VolumeGroups(seen.cluster.workload?.boundVolumes ?? [])
         for node in seen.cluster.nodes where !deleted.contains(node.name) {
             let design = designs[node.name]
             let staleTaints = design?.staleTaints(on: node) ?? []
@@ -70,6 +70,7 @@ struct Destinations {
             let model = NodeObservation(name: name, labels: labels.merging(design.labels) { $1 }, taints: design.taints)
             nodes.append(Node(model: model, place: predecessors[name] ?? name, isOpen: true, isNew: true))
         }
+        reaches = reaches(among: nodes)
     }
 
     /// Gives the new and resized nodes their resources and architecture. A running node of the same pool and type is the best model.
@@ -97,21 +98,17 @@ struct Destinations {
         }
     }
 
-    /// Returns the pod's volumes that only some nodes can mount.
-    func boundVolumes(of pod: PodObservation) -> [BoundVolume] { (pod.claims ?? []).compactMap { volumes["\(pod.namespace)/\($0)"] } }
-
     /// Returns the nodes that the pod's selectors, tolerations and volumes allow, whether or not they have room.
     mutating func choice(for pod: PodObservation) -> Choice {
-        let bound = boundVolumes(of: pod)
-        let key = Key(placement: pod.placement, claims: bound.map { "\($0.namespace)/\($0.claim)" })
+        let key = Key(placement: pod.placement, volumes: volumes.groups(of: pod))
         if let known = cache[key] { return known }
         var open: [String] = []
         var isAvoidable = false
-        for node in nodes where open.count < 2 {
-            guard key.placement.allows(labels: node.model.labels, taints: node.model.taints), bound.allSatisfy({ canMount($0, on: node) })
-            else {
-                continue
-            }
+        for number in key.volumes.first.map({ reaches[$0].sorted() }) ?? Array(nodes.indices) where open.count < 2 {
+            let node = nodes[number]
+            guard key.volumes.allSatisfy({ reaches[$0].contains(number) }),
+                key.placement.allows(labels: node.model.labels, taints: node.model.taints)
+            else { continue }
             if node.isOpen { open.append(node.place) } else { isAvoidable = true }
         }
         let choice: Choice = open.count > 1 ? .several : open.first.map { .only($0, isAvoidable: isAvoidable) } ?? .none
@@ -119,9 +116,15 @@ struct Destinations {
         return choice
     }
 
-    func canMount(_ volume: BoundVolume, on node: Node) -> Bool {
-        guard node.isNew else { return volume.nodes.contains(node.place) }
-        return !volume.isOfMachine && volume.nodes.contains { zones[$0] == node.model.labels[DesiredNodes.zoneLabel] }
+    /// Returns the positions of the nodes that can mount each group of volumes. A new node can mount the disks of its zone.
+    func reaches(among nodes: [Node]) -> [Set<Int>] {
+        let existing = Dictionary(grouping: nodes.indices.filter { !nodes[$0].isNew }) { nodes[$0].place }
+        let new = Dictionary(grouping: nodes.indices.filter { nodes[$0].isNew }) { nodes[$0].model.labels[DesiredNodes.zoneLabel] }
+        return volumes.all.indices.map { group in
+            let names = volumes.nodes(of: group)
+            let arriving: [Int] = volumes.isOfMachine(group) ? [] : Set(names.map { zones[$0] }).flatMap { new[$0] ?? [] }
+            return Set(names.flatMap { existing[$0] ?? [] }).union(arriving)
+        }
     }
 }
 

@@ -44,7 +44,8 @@ struct RollLayout {
         let observed = pods.count
         addDaemons(of: input.pods, to: remaining.filter { nodes[$0].isNew || numbers[nodes[$0].model.name] != $0 })
         arrivingDaemons = observed..<pods.count
-        addVolumes(destinations)
+        reaches = destinations.reaches(among: nodes)
+        volumes = pods.map(destinations.volumes.groups)
     }
 
     func request(_ pod: Int) -> Rescheduler.Request { Rescheduler.Request(pod: pod, volumes: volumes[pod]) }
@@ -87,22 +88,6 @@ struct RollLayout {
                 let node = nodes[number].model
                 if daemon.placement.allows(labels: node.labels, taints: node.taints) { add(daemon, on: number, isProtected: false) }
             }
-        }
-    }
-
-    private mutating func addVolumes(_ destinations: Destinations) {
-        let existing = Dictionary(grouping: nodes.indices.filter { !nodes[$0].isNew }) { nodes[$0].place }
-        let new = Dictionary(grouping: nodes.indices.filter { nodes[$0].isNew }) { nodes[$0].model.labels[DesiredNodes.zoneLabel] }.values
-        var known: [Bool: [[String]: Int]] = [:]
-        for pod in pods {
-            let own: [Int] = destinations.boundVolumes(of: pod).map { volume in
-                if let reach = known[volume.isOfMachine]?[volume.nodes] { return reach }
-                known[volume.isOfMachine, default: [:]][volume.nodes] = reaches.count
-                let arriving = new.filter { destinations.canMount(volume, on: nodes[$0[0]]) }.joined()
-                reaches.append(Set(volume.nodes.flatMap { existing[$0] ?? [] }).union(arriving))
-                return reaches.count - 1
-            }
-            volumes.append(own)
         }
     }
 }
