@@ -281,3 +281,17 @@ def pod_crashes_on_a_later_node(cluster: Cluster) -> None:
     cluster.resize("medium")
     expect_clean_roll(cluster, "medium")
     assert all(map(is_ready, cluster.pods()))
+
+
+@story
+def pods_name_their_node(cluster: Cluster) -> None:
+    """Every replacement returns to the drained node."""
+    cluster.create(nodes=(2, "small"))
+    cluster.deploy(App("web", 2, pod_spec={"nodeName": min(cluster.workers())}))
+    cluster.resize("medium")
+    run = cluster.roll()
+    expect_no_harm(cluster)
+    assert run.code == 77 and run.says("nodeName") and list(cluster.workers().values()) == ["small"] * 2
+    cluster.require("set", "pools.nodes.update.strategy=inPlace")
+    assert causes(cluster) == {"web": "no-other-node"}
+    assert cluster.roll().code == 0 and not cluster.monitor.harmed() and list(cluster.workers().values()) == ["medium"] * 2

@@ -16,8 +16,8 @@ extension ClusterDriver {
     ) async throws -> Bool {
         let (name, state, cluster, context) = (wait.node, wait.state, wait.cluster, wait.context)
         let lines = ProgressOnChange(context.progress)
-        var drain = Drain(options: options, start: context.run.now())
         let start = context.run.now()
+        var drain = Drain(options: options, start: start)
         var lastAnswer = start
         var heldSince: [Application?: Date] = [:]
         var nextKubeletCheck = Date.distantPast

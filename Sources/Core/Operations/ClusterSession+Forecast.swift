@@ -49,11 +49,12 @@ extension ClusterSession {
     func outages(completing input: inout ForecastInput, state: ClusterState) async throws -> [Outage] {
         // A repair mustn't depend on the cloud's catalog. The plan of a resize warns if a size is unknown.
         input.hardware = (try? await cloud.hardware(of: input.unknownTypes)) ?? [:]
-        var unread = input.degradedApplications
+        var unread = input.applicationsToRead
         while true {
             let statuses = try await unread.concurrentMap(atOnce: 8) { try await ApplicationStatus.read($0, from: clusterAccess(state)) }
             for (application, status) in zip(unread, statuses) {
                 if let status { input.needs[application] = status.needs } else { input.exempt.insert(application) }
+                if let node = status?.templateNode { input.pin(application, to: node) }
             }
             let outages = OutageForecast.outages(input)
             // Only the controller shows whether the user has exempted an application.

@@ -27,6 +27,15 @@ import Testing
         #expect(drain.next(pods: [], now: start + 2) == .done)
     }
 
+    @Test func podThatKeepsReturningIsLeftOnTheNode() {
+        var drain = drain()
+        for name in ["first", "second"] {
+            #expect(drain.next(pods: [pod(name)], now: start) == .evict([pod(name)]))
+            drain.answered(pod(name), .accepted, now: start)
+        }
+        #expect(drain.next(pods: [pod("third")], now: start) == .done)
+    }
+
     @Test func progressNamesTheAwaitedPod() {
         #expect(drain().progress([pod("a") { $0.isEnding = true }]) == "1 pod left to move; waiting for shop/a to terminate")
         let held = pod("a") { $0.finalizers = ["example.com/hold"] }

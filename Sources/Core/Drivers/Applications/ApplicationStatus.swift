@@ -9,6 +9,8 @@ package struct ApplicationStatus: Sendable {
     package var needs: Availability
     /// True for a custom resource that doesn't say how many pods it wants. Then it seems to want those that it has.
     var isCountGuessed = false
+    /// The `nodeName` in the controller's pod template. A pod doesn't show whether that or the scheduler chose its node.
+    package var templateNode: String?
     /// The reasons why pods that Kubernetes calls ready are listed here as unready, by UID.
     var doubts: [String: String] = [:]
     /// The pods that haven't finished, or nil if so many are ready that they weren't listed.
@@ -39,6 +41,7 @@ package struct ApplicationStatus: Sendable {
             status.needs.wanted = application.isDaemonSet ? counts?["desiredNumberScheduled"]?.number ?? 0 : Rollout(owner).wanted
             status.needs.minReadySeconds = spec?["minReadySeconds"]?.number ?? 0
             status.needs.isOrdered = spec?["podManagementPolicy"] == "OrderedReady"
+            status.templateNode = spec?["template"]?["spec"]?["nodeName"]?.text
             status.reportedReady = counts?[application.isDaemonSet ? "numberAvailable" : "availableReplicas"]?.number ?? 0
             // The count lags, which won't do where a single member matters.
             guard status.reportedReady <= listedPods + discounting || application.kind == "StatefulSet" else { return status }

@@ -13,6 +13,8 @@ public struct ForecastInput: Sendable {
     public var needs: [Application: Availability] = [:]
     /// The applications whose controllers have `Application.exemptionAnnotation`.
     public var exempt: Set<Application> = []
+    /// The applications whose pod templates name a node.
+    private(set) var pinned: Set<Application> = []
 
     /// - Parameter spec: the spec that the plan leads to.
     public init(_ plan: Plan, seen: Observation, state: ClusterState, spec: ClusterSpec, drain: DrainOverrides) {
@@ -26,13 +28,29 @@ public struct ForecastInput: Sendable {
         return Set(changedMachines.filter { $0.host == nil && known[$0.pool]?[$0.instanceType] == nil }.map(\.instanceType))
     }
 
-    /// The applications that lose a pod to a drain while another one isn't ready. Only their controllers tell what they need.
-    public var degradedApplications: [Application] {
+    /// The applications that lose a pod to a drain, and whose controllers decide what that means: those with a pod that doesn't serve,
+    /// and those whose pods may share a node because their template names it.
+    public var applicationsToRead: [Application] {
         let drained = plan.targets(of: .drainNode)
         guard !drained.isEmpty else { return [] }
-        return pods.byApplication.filter { application, pods in
-            !application.isDaemonSet && pods.contains { !$0.isReady } && pods.contains { $0.isServing && drained.contains($0.node ?? "") }
+        let down = seen.downMachines(of: state)
+        return (seen.cluster.workload?.pods ?? []).filter { !$0.isFinished }.byApplication.filter { application, pods in
+            guard !application.isDaemonSet, pods.contains(where: { $0.isServing && drained.contains($0.node ?? "") }) else { return false }
+            return pods.contains { !$0.isServing || down.contains($0.node ?? "") }
+                || application.path != nil && pods.allSatisfy { $0.node == pods[0].node }
         }.keys.sorted()
+    }
+
+    /// Confines an application to the node that its pod template names.
+    public mutating func pin(_ application: Application, to node: String) {
+        guard let label = seen.cluster.nodes.first(where: { $0.name == node })?.labels[Destinations.hostnameLabel] else { return }
+        pinned.insert(application)
+        for (index, pod) in (seen.cluster.workload?.pods ?? []).enumerated() where pod.node == node && pod.application == application {
+            // Without the scheduler, no taint keeps a pod away.
+            seen.cluster.workload?.pods[index].traits?.placement = PodPlacement(
+                tolerations: pod.placement.tolerations + [.init(operator: "Exists", effect: "NoSchedule")],
+                nodeSelector: [Destinations.hostnameLabel: label])
+        }
     }
 
     /// The pods that have or need a node.

@@ -17,6 +17,7 @@ public struct OutageForecast {
     /// The applications that also have a pod on a node that is down. The guard keeps their last ready pod until another one is ready.
     private let degraded: Set<Application>
     private let exempt: Set<Application>
+    private let pinned: Set<Application>
     private let needs: [Application: Availability]
     private let unready: [Application: [PodObservation]]
     private var destinations: Destinations
@@ -46,6 +47,7 @@ public struct OutageForecast {
     private init(_ input: ForecastInput) {
         let (plan, seen, state, drain) = (input.plan, input.seen, input.state, input.drain)
         (self.plan, self.state, self.spec, self.drain, self.exempt) = (plan, state, input.spec, drain, input.exempt)
+        pinned = input.pinned
         needs = input.availabilities
         unready = input.pods.filter { !$0.isReady }.byApplication
         let running = Set(seen.cloud.machines.filter { $0.status == .running }.map(\.name))
@@ -106,6 +108,11 @@ public struct OutageForecast {
         if !stranded.isEmpty {
             if let intolerance { return outage(.taint, stranded, "\(intolerance), and no other node can take them", needsConsent: true) }
             if plan.isDeferred(by: .hostInUse) { return outage(.noOtherNode, stranded, "down until the host has joined again") }
+            if pinned.contains(application) {
+                var found = outage(.nowhereToGo, stranded, "the pods' template names a node that is deleted", needsConsent: true)
+                found.remedy = "take nodeName out of its template, or keep the node with update.strategy: inPlace"
+                return found
+            }
             let volumes = stranded.map(destinations.volumes.groups)
             // The user has agreed to lose those volumes, but not that the other replicas go with them.
             let losesVolumes =

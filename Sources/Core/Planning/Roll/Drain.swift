@@ -63,7 +63,9 @@ public struct Drain: Sendable {
     private var blocked: [String: (until: Date, reason: String, isBroken: Bool)] = [:]
     /// The UIDs of the pods that the drain has set out to evict.
     private var known: Set<String> = []
-    /// The applications with an evicted pod that tolerates the cordon.
+    /// The UIDs of the pods that the node had at first.
+    private var original: Set<String>?
+    /// The applications with an evicted pod that tolerates the cordon, or that arrived despite it.
     private var mayReturn: Set<Application> = []
     /// The time at which the node stopped being ready.
     private var silentSince: Date?
@@ -83,6 +85,7 @@ public struct Drain: Sendable {
         pods: [PodObservation], orphans: Set<String> = [], nodeIsReady: Bool = true, now: Date
     ) -> Move {
         if let unevictable, nodeIsReady, options.isForced != true { return .stop(pod: unevictable.pod, reason: unevictable.reason) }
+        original = original ?? Set(pods.map(\.uid))
         var going: [PodObservation] = []
         var refused: [Refused] = []
         for pod in pods.sorted(by: { $0.title < $1.title }) {
@@ -155,7 +158,8 @@ public struct Drain: Sendable {
         case .accepted, .gone:
             evictedAt[pod.uid] = now
             blocked[pod.uid] = nil
-            if pod.toleratesCordon, let application = pod.application { mayReturn.insert(application) }
+            guard pod.toleratesCordon || original?.contains(pod.uid) == false, let application = pod.application else { break }
+            mayReturn.insert(application)
         case .blocked(let reason): blocked[pod.uid] = (now.addingTimeInterval(Drain.pause), reason, false)
         case .failed(let reason): blocked[pod.uid] = (now.addingTimeInterval(Drain.pause), reason, true)
         case .impossible(let reason):
