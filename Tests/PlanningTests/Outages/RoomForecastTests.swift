@@ -72,4 +72,13 @@ import Testing
         #expect(input.unknownTypes == ["local.medium"])
         #expect(ResizedPool.all(input).first?.warnings.first?.contains("can't tell whether the pods fit") == true)
     }
+
+    @Test func memberOnADeadNodeThatStaysIsNamed() throws {
+        var input = try input(mebibytes: 1, pod: { $0.controller?.kind = "StatefulSet" })
+        #expect(verdicts(input) == [])
+        input.seen.cluster.nodes.append(NodeObservation(name: "elsewhere"))
+        input.seen.cluster.workload?.pods[0].node = "elsewhere"
+        #expect(verdicts(input) == ["blocked warning"])
+        #expect(OutageForecast.outages(input).first?.explanation.hasSuffix("web-1 is on elsewhere, which is down") == true)
+    }
 }

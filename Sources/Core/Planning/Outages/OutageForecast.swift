@@ -16,6 +16,8 @@ public struct OutageForecast {
     private let leavesNoWorker: Bool
     /// The applications that also have a pod on a node that is down. The guard keeps their last ready pod until another one is ready.
     private let degraded: Set<Application>
+    /// Those of their pods whose node the plan neither deletes nor brings back.
+    private let lost: [Application: [PodObservation]]
     private let exempt: Set<Application>
     private let pinned: Set<Application>
     private let needs: [Application: Availability]
@@ -74,6 +76,8 @@ public struct OutageForecast {
             return !pod.isEnding || pod.controller?.kind == "StatefulSet"
         }
         degraded = Set(stuck.compactMap(\.application))
+        let repaired = unlisted.union(plan.admissions.keys)
+        lost = stuck.filter { !repaired.contains($0.node ?? "") }.byApplication
         destinations = Destinations(after: plan, seen: seen)
         if !drains.isEmpty { destinations.equip(input) }
     }
@@ -146,6 +150,12 @@ public struct OutageForecast {
             found.remedy = "fix the pods, or annotate the application with \(Application.exemptionAnnotation)=true if they are standbys"
             return found
         }
+        if !isWaived, drain.isForced != true, let pod = lostPod(of: application, ready: all.count) {
+            let explanation = "a drain gets stuck for as long as \(pod.name) is on \(pod.node ?? ""), which is down"
+            var found = outage(.blocked, ended, explanation)
+            found.remedy = "repair or replace that machine first"
+            return found
+        }
         guard all.count == 1, isWaived || !degraded.contains(application) else { return nil }
         return outage(.singleReplica, ended, "down until the only ready pod has been replaced")
     }
@@ -163,6 +173,12 @@ public struct OutageForecast {
             return "\(counts), and its new pods don't start"
         }
         return ready.count > needs.minimum(usual: ready.count) ? nil : "\(counts), and it can't spare another"
+    }
+
+    /// Returns a StatefulSet's member on a dead node, if the guard would wait for it. Other controllers replace such a pod by themselves.
+    private func lostPod(of application: Application, ready: Int) -> PodObservation? {
+        guard application.kind == "StatefulSet", let needs = needs[application], let members = lost[application] else { return nil }
+        return ready <= needs.minimum(usual: ready) ? members.first : nil
     }
 
     /// The pods that a restarted kubelet would reject.
