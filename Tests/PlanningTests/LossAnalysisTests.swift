@@ -123,6 +123,21 @@ import Testing
             ])
     }
 
+    @Test(arguments: [(nil, false), (1, false), (2, true)] as [(Int?, Bool)])
+    func statefulSetNeedsAMajorityUnlessItsBudgetSaysOtherwise(allowed: Int?, survives: Bool) throws {
+        var scene = Scene(workers: ["a1", "a2", "b1"])
+        scene.deploy("db", on: ["a1", "a2", "b1"], kind: "StatefulSet")
+        let selector = LabelSelector(matchLabels: ["app": "db"])
+        if let allowed {
+            scene.workload.budgets = [DisruptionBudget(namespace: "shop", name: "db", selector: selector, disruptionsAllowed: allowed)]
+        }
+        #expect(try scene.lose("b").survives)
+        let outages = try scene.lose("a").findings.filter(\.isOutage).map(\.sentence)
+        #expect(outages == (survives ? [] : ["StatefulSet shop/db keeps only 1 of its 3 members, and stays down"]))
+        let remedy = try scene.lose("a").findings.first?.remedy ?? ""
+        #expect(remedy.hasPrefix("spread its members evenly over at least three zones") == !survives)
+    }
+
     @Test func podWhoseTemplateNamesItsNodeStaysDown() throws {
         var scene = Scene()
         scene.deploy("web", on: ["a1"])

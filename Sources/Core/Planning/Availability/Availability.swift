@@ -1,6 +1,7 @@
 public import ClusterModel
 
-/// The rules for how many of an application's pods must stay ready. `OutageForecast` and `ApplicationGuard` both use them.
+/// The rules for how many of an application's pods must stay ready. `OutageForecast`, `ApplicationGuard` and `LossAnalysis` all use
+/// them.
 public struct Availability: Sendable, Equatable {
     /// The seconds for which a replacement that has restarted must stay ready before it counts.
     public static let probation = 120
@@ -21,11 +22,17 @@ public struct Availability: Sendable, Equatable {
     /// Whether the members may form a quorum, so that only one of them may be missing at a time.
     public var losesOneAtATime: Bool { application.kind == "StatefulSet" && allowedDisruptions == nil && wanted > 2 }
 
-    /// Returns the number of available pods that no eviction may go below.
+    /// The fewest ready pods with which the application works. A StatefulSet needs a majority, unless its budget allows losing that.
+    public var quorum: Int {
+        let majority = wanted / 2 + 1
+        return application.kind == "StatefulSet" && wanted > 2 && wanted - (allowedDisruptions ?? 0) >= majority ? majority : 1
+    }
+
+    /// Returns the number of available pods that no eviction may go below. Kubernetes enforces a budget by itself.
     /// - Parameter usual: the number that was available before the evictions.
     public func minimum(usual: Int) -> Int {
         guard losesOneAtATime else { return wanted > 1 ? 1 : 0 }
-        return max(min(usual, wanted) - 1, wanted / 2 + 1)
+        return max(min(usual, wanted) - 1, quorum)
     }
 
     /// Returns an unready member that would keep the controller from creating this pod again.
@@ -70,6 +77,17 @@ extension Sequence<PodObservation> {
 }
 
 extension ClusterObservation.Workload {
+    /// Returns the rules of every application.
+    /// - Parameter known: the rules of those whose controllers were read. The others are taken to want the pods that they have.
+    func availabilities(known: [Application: Availability] = [:]) -> [Application: Availability] {
+        let budgets = allowedDisruptions
+        let active = pods.compactMap { $0.isFinished || $0.isEnding ? nil : $0.application }
+        return Dictionary(active.map { ($0, 1) }, uniquingKeysWith: +).reduce(into: [:]) { all, item in
+            all[item.key] = known[item.key] ?? Availability(of: item.key, wanted: item.value)
+            all[item.key]?.allowedDisruptions = budgets[item.key]
+        }
+    }
+
     /// The number of evictions that each application's disruption budget allows, if it has one.
     public var allowedDisruptions: [Application: Int] {
         guard !budgets.isEmpty else { return [:] }

@@ -146,18 +146,22 @@ extension LossAnalysis {
         return delays
     }
 
-    /// Returns the ready pods of each application that has none elsewhere.
-    func lastPods(in loss: Loss) -> [Application: [PodObservation]] {
+    /// Returns the lost ready pods of each application that has too few elsewhere.
+    func podsOfDownApplications(in loss: Loss) -> [Application: [PodObservation]] {
         // Pods are large, so only those of the few applications that are down are copied.
         var ready: [Application: [Int]] = [:]
         for number in loss.nodes.sorted().flatMap({ podsByNode[$0] }) where pods[number].isServing {
             if let application = pods[number].application { ready[application, default: []].append(number) }
         }
-        return ready.filter { serving[$0.key] == $0.value.count }.mapValues { numbers in numbers.map { pods[$0] } }
+        return ready.filter { application, lost in
+            let (before, quorum) = (serving[application] ?? 0, needs[application]?.quorum ?? 1)
+            // An application that runs without its quorum doesn't depend on one.
+            return before - lost.count < (before >= quorum ? quorum : 1)
+        }.mapValues { numbers in numbers.map { pods[$0] } }
     }
 
     func applicationFindings(_ loss: Loss, fates: [Fate]) -> [Finding] {
-        let down = lastPods(in: loss)
+        let down = podsOfDownApplications(in: loss)
         guard !down.isEmpty else { return [] }
         var recoveries: [Application: Int] = [:]
         for fate in fates where fate.outcome == .moves && pods[fate.pod].isServing {
@@ -168,6 +172,8 @@ extension LossAnalysis {
             let seconds = recoveries[application]
             let isExempt = exempt.contains(application) || last.allSatisfy { $0.traits?.allowsDowntime == true }
             let isAccepted = isExempt || !isDNS && seconds != nil && builtIn.contains(application)
+            let left = (serving[application] ?? 0) - last.count
+            let harm = left == 0 ? "loses its last ready pod" : "keeps only \(left) of its \(needs[application]?.wanted ?? left) members"
             let duration = seconds.map { "is rescheduled within \(Seconds($0))" } ?? "stays down"
             let object = "\(application.kind.lowercased())/\(application.name)"
             // Slipway reads the annotations of only those controllers that have a path.
@@ -179,12 +185,12 @@ extension LossAnalysis {
                     "run workers in two zones, then spread the pods: "
                         + "\(command: "\(state.kubectl) rollout restart --namespace kube-system \(object)")"
                 } else {
-                    "\(spreadingAdvice(for: application, readyPods: last.count, loss: loss)); "
+                    "\(spreadingAdvice(for: application, readyPods: last.count + left, loss: loss)); "
                         + "to accept the downtime, annotate \(annotated) with \(Application.exemptionAnnotation)=true"
                 }
             return Finding(
                 kind: isDNS ? .dns : .application, isOutage: !isAccepted, subject: isDNS ? "DNS (\(application))" : "\(application)",
-                effect: "loses its last ready pod, and \(duration)", remedy: advice, recoverySeconds: seconds)
+                effect: "\(harm), and \(duration)", remedy: advice, recoverySeconds: seconds)
         }
     }
 
@@ -192,6 +198,10 @@ extension LossAnalysis {
         if application.isDaemonSet { return "let it run on nodes in other zones too" }
         if templateNodes[application] != nil { return "run at least two replicas in different zones, without nodeName" }
         if readyPods == 1 { return "keep at least two replicas ready, in different zones" }
+        if let needs = needs[application], needs.quorum > 1 {
+            if readyPods < needs.wanted { return "bring back its members that are down" }
+            return "spread its members evenly over at least three \(loss.kind == .zone ? "zones" : "workers")"
+        }
         let key = loss.kind == .zone ? DesiredNodes.zoneLabel : "kubernetes.io/hostname"
         return "spread its pods with a topology spread constraint on \(key)"
     }

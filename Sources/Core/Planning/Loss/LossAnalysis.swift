@@ -42,6 +42,7 @@ public struct LossAnalysis {
     private(set) var podsByNode: [[Int]]
     /// The number of ready pods of each application.
     private(set) var serving: [Application: Int] = [:]
+    let needs: [Application: Availability]
     let budgets: [DisruptionBudget]
     private(set) var budgetsByPod: [[Int]]
     let volumes: Volumes
@@ -69,6 +70,7 @@ public struct LossAnalysis {
         self.isUp = isUp
         self.pods = index.pods
         self.podsByNode = Array(repeating: [], count: nodes.count)
+        self.needs = seen.cluster.workload?.availabilities() ?? [:]
         self.budgets = seen.cluster.workload?.budgets ?? []
         self.budgetsByPod = Array(repeating: [], count: places.count)
         self.volumes = volumes
@@ -89,9 +91,9 @@ public struct LossAnalysis {
         }
     }
 
-    /// Returns the applications that lose their last ready pod in any scenario, so that the caller can read just their controllers.
+    /// Returns the applications that go down in any scenario, so that the caller can read just their controllers.
     public func applicationsAtRisk(losing target: String) throws -> [Application] {
-        Set(try losses(target).flatMap { Array(lastPods(in: $0).keys) }).sorted()
+        Set(try losses(target).flatMap { Array(podsOfDownApplications(in: $0).keys) }).sorted()
     }
 
     /// - Parameter target: a zone, a machine, or `LossForecast.anyTarget`.

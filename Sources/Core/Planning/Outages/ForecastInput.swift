@@ -71,13 +71,5 @@ public struct ForecastInput: Sendable {
 
     func isExempt(_ pod: PodObservation) -> Bool { pod.traits?.allowsDowntime == true || pod.application.map(exempt.contains) == true }
 
-    /// The availability rules of every application.
-    var availabilities: [Application: Availability] {
-        let budgets = seen.cluster.workload?.allowedDisruptions ?? [:]
-        let counts = Dictionary(pods.compactMap(\.application).map { ($0, 1) }, uniquingKeysWith: +)
-        return counts.reduce(into: [:]) { all, item in
-            all[item.key] = needs[item.key] ?? Availability(of: item.key, wanted: item.value)
-            all[item.key]?.allowedDisruptions = budgets[item.key]
-        }
-    }
+    var availabilities: [Application: Availability] { seen.cluster.workload?.availabilities(known: needs) ?? [:] }
 }
