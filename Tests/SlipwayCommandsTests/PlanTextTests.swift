@@ -174,6 +174,25 @@ import Testing
         try Golden.expect(text, equals: "plans/update-content-\(width).txt")
     }
 
+    @Test func resizedPoolShowsItsUsageAndPrice() {
+        func size(_ type: String, gibibytes: Int, price: Double) -> PoolUsage.Size {
+            var size = PoolUsage.Size(
+                machines: [type: 2], requested: ComputeResources(milliCPUs: 1000, memoryMiB: 4096),
+                allocatable: ComputeResources(milliCPUs: 4000, memoryMiB: gibibytes * 1024))
+            size.price = MonthlyPrice(price, currency: "USD", basis: "us-east-1")
+            return size
+        }
+        var plan = PlanTextTests.contentChange
+        let (before, after) = (size("m5.large", gibibytes: 16, price: 140.16), size("t3.medium", gibibytes: 8, price: 60.74))
+        plan.pools = [PoolUsage(pool: "small", before: before, after: after, podsWithoutRequests: 0)]
+        plan.pools?[0].replaces = ["nodes"]
+        let expected = [
+            "  pool nodes -> small: 2 x m5.large -> 2 x t3.medium", "    memory requested: 25% -> 50%", "    CPU requested: 25% -> 25%",
+            "    price: 140 -> 61 USD a month (us-east-1)", "",
+        ]
+        #expect(PlanText(plan: plan, page: Page(width: 80, color: false)).resize(isBrief: true) == expected)
+    }
+
     @Test func planIsColoredOnATerminal() throws {
         let text = PlanText(plan: PlanTextTests.contentChange, page: Page(width: 80, color: true)).text
         #expect(text.contains("\u{1B}[1mPlan to update cluster demo\u{1B}[0m"))

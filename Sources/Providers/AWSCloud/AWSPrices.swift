@@ -31,12 +31,15 @@ enum AWSPrices {
         guard parts[1].hasSuffix("xlarge"), let count = Double(parts[1].dropLast("xlarge".count)) else { return nil }
         return price * 2 * count
     }
+
+    /// Returns the price of the instances alone, or nil if one of them is a spot instance or isn't in the table.
+    static func monthly(_ machines: [DesiredMachine]) -> MonthlyPrice? {
+        let hourly = machines.compactMap { $0.market == .spot ? nil : instance($0.instanceType) }
+        guard hourly.count == machines.count else { return nil }
+        return MonthlyPrice(hourly.reduce(0, +) * hoursOfMonth, currency: "USD", basis: "\(region), \(date)")
+    }
 }
 
 extension AWSCloud {
-    public func price(of machines: [DesiredMachine]) async throws -> MonthlyPrice? {
-        let hourly = machines.compactMap { $0.market == .spot ? nil : AWSPrices.instance($0.instanceType) }
-        guard hourly.count == machines.count else { return nil }
-        return MonthlyPrice(hourly.reduce(0, +) * AWSPrices.hoursOfMonth, currency: "USD", basis: "\(AWSPrices.region), \(AWSPrices.date)")
-    }
+    public func price(of machines: [DesiredMachine]) async throws -> MonthlyPrice? { AWSPrices.monthly(machines) }
 }

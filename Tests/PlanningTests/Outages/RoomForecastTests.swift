@@ -81,4 +81,16 @@ import Testing
         #expect(verdicts(input) == ["blocked warning"])
         #expect(OutageForecast.outages(input).first?.explanation.hasSuffix("web-1 is on elsewhere, which is down") == true)
     }
+
+    @Test func renamedPoolIsComparedWithItsPredecessor() throws {
+        let rolled = try input(mebibytes: 1000)
+        var model = try RollTests.outdated(2)
+        model.desired.spec.pools[0].name = "small"
+        let plan = try Planner.roll(model.input, .differing)
+        var input = ForecastInput(plan, seen: rolled.seen, state: model.state, spec: model.desired.spec, drain: DrainOverrides())
+        input.hardware = rolled.hardware
+        let usage = try #require(ResizedPool.all(input).first?.usage)
+        #expect(usage.pool == "small" && usage.replaces == ["nodes"] && usage.after.machines == ["local.medium": 2])
+        #expect(usage.after.requested.memory >> 20 == 2000 && usage.after.allocatable != nil)
+    }
 }

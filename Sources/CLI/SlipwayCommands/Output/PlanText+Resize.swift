@@ -39,7 +39,8 @@ extension PlanText {
         if let old = pool.before.price, let new = pool.after.price {
             lines.append("price: \(old.amount) -> \(new.amount) \(new.currency) a month (\(new.basis))")
         }
-        return ["  " + wrap("pool \(pool.pool): \(machines)", width: page.textWidth, indent: 6, start: 2)] + lines.map { "    \($0)" } + [
+        let name = (pool.replaces.map { "\($0.joined(separator: ", ")) -> " } ?? "") + pool.pool
+        return ["  " + wrap("pool \(name): \(machines)", width: page.textWidth, indent: 6, start: 2)] + lines.map { "    \($0)" } + [
             ""
         ]
     }

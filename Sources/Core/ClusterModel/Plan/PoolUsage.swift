@@ -17,6 +17,8 @@ public struct PoolUsage: Codable, Sendable, Equatable {
     }
 
     public var pool: String
+    /// The removed pools that `before` describes, if this one is new.
+    public var replaces: [String]?
     public var before: Size
     public var after: Size
     /// These always fit, whatever they use.

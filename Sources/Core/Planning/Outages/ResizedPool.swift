@@ -17,10 +17,18 @@ public struct ResizedPool: Sendable {
         }
         let (old, new) = (Dictionary(grouping: current, by: \.machine?.pool), Dictionary(grouping: destinations.nodes, by: \.machine?.pool))
         let pods = Dictionary(grouping: input.pods.filter { !$0.isPlaceholder }) { input.state.machines[$0.node ?? ""]?.pool }
-        return Set(drained.map(\.pool)).sorted().compactMap { pool in
-            guard let old = old[pool], let new = new[pool] else { return nil }
-            return ResizedPool(pool, from: old, to: new, pods: pods[pool] ?? [])
-        }.filter { $0.usage.before.machines != $0.usage.after.machines }
+        let changed = Set(drained.map(\.pool)).sorted()
+        // The pods of removed pools move to the new one, if there is exactly one.
+        let (removed, added) = (changed.filter { new[$0] == nil }, new.keys.filter { old[$0] == nil }.compactMap(\.self))
+        var sources = changed.filter { new[$0] != nil }.map { (pool: $0, former: [$0]) }
+        if added.count == 1, !removed.isEmpty { sources.append((added[0], removed)) }
+        return sources.compactMap { pool, former in
+            let before = former.flatMap { old[$0] ?? [] }
+            guard !before.isEmpty else { return nil }
+            var resized = ResizedPool(pool, from: before, to: new[pool] ?? [], pods: former.flatMap { pods[$0] ?? [] })
+            if former != [pool] { resized.usage.replaces = former }
+            return resized.usage.before.machines == resized.usage.after.machines ? nil : resized
+        }
     }
 
     private init(_ pool: String, from old: [Destinations.Node], to new: [Destinations.Node], pods: [PodObservation]) {
