@@ -42,6 +42,7 @@ def type_too_small(cluster: Cluster) -> None:
     cluster.deploy(App("big", 1, mebibytes=3072))
     before = cluster.workers()
     cluster.resize("small")
+    assert not cluster.require("rolling-update").says("--yes")
     run = cluster.roll()
     expect_no_harm(cluster)
     assert run.code == 77 and run.says("local.small is too small for") and cluster.workers() == before
@@ -90,7 +91,7 @@ def rerun_keeps_the_machine(cluster: Cluster) -> None:
     assert "small" in cluster.workers().values() and run.says('configmap "app" not found')
     assert any("0 of 1 pods" in warning for warning in warnings)
     report = cluster.slipway("validate")
-    assert report.code == 2 and report.says("0 of 1 pods")
+    assert report.code == 2 and report.says("0 of 1 pods") and cluster.slipway("status").says("0 of 1 pods")
     cluster.scale(app, 0)
     assert cluster.roll().code == 0
     cluster.require("validate")

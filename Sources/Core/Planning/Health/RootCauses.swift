@@ -80,6 +80,8 @@ struct RootCauses {
             if condition == "store" { return (0, index) }
             // Expired authorities must be replaced before any certificate can be renewed.
             if index == apiRoot || apiRoot != nil && findings[index].address?.kind == .secrets { return (1, index) }
+            // Any other remedy for an unfinished change has to wait for this one.
+            if condition == "applications" { return (1, index) }
             return (Self.symptoms.contains(condition) ? 4 : group.count > 1 ? 2 : 3, index)
         }
         var order = ranks.sorted { $0 < $1 }.map(\.index)
