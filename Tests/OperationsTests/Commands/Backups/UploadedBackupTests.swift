@@ -37,7 +37,7 @@ import Testing
             let state = try await harness.state()
             let permission = try #require(DesiredAWSNetwork(state.desired.spec).permitted.last)
             let policy = try RolePermissions.document(for: permission, cluster: state.identity, region: "us-east-1")
-            let script = URL(fileURLWithPath: #filePath).deletingLastPathComponent().appendingPathComponent("instance.py").path
+            let script = URL(filePath: #filePath).appending(path: "../../../instance.py").standardized.path
             let process = try await ServerProcess.started(
                 try #require(S3Server.python), [script, "slipway-test", policy],
                 environment: ["PATH": "/usr/bin:/bin", "HOME": "/nonexistent"])
@@ -56,7 +56,7 @@ import Testing
     /// Runs `body` on a local cluster that has an access key for an S3-compatible server, and has uploaded one backup there.
     private func withOwnServer(_ body: (Harness, _ id: String) async throws -> Void) async throws {
         try await Harness.withCluster { harness in
-            let script = URL(fileURLWithPath: #filePath).deletingLastPathComponent().appendingPathComponent("instance.py").path
+            let script = URL(filePath: #filePath).appending(path: "../../../instance.py").standardized.path
             let policy = #"{"Version": "2012-10-17", "Statement": [{"Effect": "Deny", "Action": "*", "Resource": "*"}]}"#
             let process = try await ServerProcess.started(
                 try #require(S3Server.python), [script, "slipway-test", policy],
