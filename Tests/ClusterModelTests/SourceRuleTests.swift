@@ -24,6 +24,14 @@ import Testing
         }
     }
 
+    @Test func foldersOfTheCoreHaveAtMost25Files() throws {
+        let files = try FileManager.default.subpathsOfDirectory(atPath: Self.root.appending(path: "Sources/Core").path)
+        let folders = files.filter { $0.hasSuffix(".swift") }.map { $0.split(separator: "/").dropLast().joined(separator: "/") }
+        let counts = Dictionary(folders.map { ($0, 1) }, uniquingKeysWith: +)
+        let crowded = counts.filter { $0.value > 25 }
+        #expect(counts["Operations/Run"] != nil && crowded.isEmpty, "split these by job: \(crowded)")
+    }
+
     @Test func filesAreReadOnlyWithALimit() throws {
         let unlimited = #"contentsOfFile|(Data|String)\(contentsOf:|contents\(atPath|readToEnd|readDataToEndOfFile|upTo: (Int)?\.max"#
         #expect(try Self.lines(matching: unlimited).map(\.text) == [])

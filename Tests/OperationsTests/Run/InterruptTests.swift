@@ -199,7 +199,7 @@ import Testing
     @Test func interruptDoesNotCancelReadInsideStep() async throws {
         let interrupt = Interrupt()
         interrupt.request()
-        let cloud = GuardedCloud(base: FakeCloud { answers in answers.clusters = { [] } })
+        let cloud = FencedCloud(base: FakeCloud { answers in answers.clusters = { [] } })
         let found: [ClusterFootprint] = try await Interrupt.$current.withValue(interrupt) {
             try await Plan.$running.withValue(Plan(intent: .update, cluster: Fixtures.state.identity, steps: [])) {
                 try await cloud.clusters()

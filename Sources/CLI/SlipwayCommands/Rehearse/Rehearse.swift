@@ -60,7 +60,7 @@ struct RehearseClusterCommand: AsyncParsableCommand {
         let console = Console.current
         let (name, spec) = try await SpecFile.target(name: self.name, file: file, console: console)
         if let lose {
-            let forecast = try await CommandContext.with(store) { try await ForecastLoss($0)(name, losing: lose) }
+            let forecast = try await CommandContext.with(store) { try await RehearseLoss($0)(name, losing: lose) }
             console.print(try Render.text("LossForecast", forecast, as: output) { LossText(forecast, page: console.output).text })
             guard forecast.survives else { throw SilentExit.no }
             return

@@ -12,7 +12,7 @@ struct PlanRun {
     typealias PlanMaker = (_ open: ClusterSession, _ desired: Cluster, _ before: Plan?) async throws -> Plan
 
     /// A risk that the user has accepted with a flag.
-    enum Consent { case openToWorld, breakClients, removeFailedMachines }
+    enum Risk { case openToWorld, breakClients, removeFailedMachines }
 
     /// Specifies where a command plans the machines that it disrupts after its first plan.
     enum LaterRoll {
@@ -27,7 +27,7 @@ struct PlanRun {
     /// Derives the spec from the state. For a narrow command, that state has the applied spec instead of the stored one.
     var desired: (ClusterState) throws -> Cluster = { $0.desired }
     var drain = DrainOverrides()
-    var consents: Set<Consent> = []
+    var acceptedRisks: Set<Risk> = []
     var laterRoll: LaterRoll?
     /// Later work that a preview can't plan, each with the reason.
     var unplanned: [String] = []
@@ -64,7 +64,7 @@ extension OperationContext {
             desired = try await readingMirrorVersions(of: desired, state: state)
             desired = try await identifyingMovedHosts(in: desired, state: state)
         }
-        try OpenToWorld.check(desired, stored: state.desired, allowed: run.consents.contains(.openToWorld))
+        try OpenToWorld.check(desired, stored: state.desired, allowed: run.acceptedRisks.contains(.openToWorld))
         if command.checksCloud { try checkKeeper(of: desired) }
         if run.needsImages { try await ImageStore(state.name, in: store).check(desired, stored: state.desired) }
         if yes, command.updatesAllMachines { try await replaceUnusedFutureCAs(in: session) }
@@ -251,7 +251,8 @@ struct Phases {
         try await recordBaseline(before: plan, seen: seen)
         let report: RunReport
         do {
-            report = try await open.runCleaningUpOnFailure(audited, operation: name, removes: run.consents.contains(.removeFailedMachines))
+            report = try await open.runCleaningUpOnFailure(
+                audited, operation: name, removes: run.acceptedRisks.contains(.removeFailedMachines))
         } catch let failure as RunFailure {
             await dropBaselineIfUnharmed()
             throw await open.addingLostQuorum(to: failure, plannedWith: seen)

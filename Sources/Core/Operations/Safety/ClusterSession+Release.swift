@@ -56,7 +56,9 @@ extension ClusterSession {
     /// - Throws: `.refused` while clients use APIs that the release has removed, unless the user accepts that.
     func checkRemovedAPIs(of desired: Cluster, run: PlanRun) async throws {
         let state = try await session.known()
-        guard !run.consents.contains(.breakClients), state.etcd.isInitialised, let version = desired.spec.kubernetesVersion else { return }
+        guard !run.acceptedRisks.contains(.breakClients), state.etcd.isInitialised, let version = desired.spec.kubernetesVersion else {
+            return
+        }
         let located = state.refreshed(by: try await lastObservation().cloud)
         let controlPlane = located.machines.values.filter { $0.role == .controlPlane && $0.address != nil }
         var found: Set<RemovedAPI> = []

@@ -78,7 +78,8 @@ public struct ApplyPlan: Sendable {
             }
         }
         let run = PlanRun(
-            command: .reconcile, planners: planners, drain: drain, consents: breaksClients ? [.breakClients] : [], laterRoll: .lastPhase)
+            command: .reconcile, planners: planners, drain: drain, acceptedRisks: breaksClients ? [.breakClients] : [],
+            laterRoll: .lastPhase)
         let shown = try await Phases(run: run, open: open, desired: desired).preview { _ in }
         guard let input = inputs.first else { throw SlipwayError(.bug, doing: "planning", cause: "no phase was planned") }
         var plan = shown.first?.plan ?? Plan(intent: .update, cluster: state.identity, steps: [])
@@ -127,14 +128,14 @@ public struct ApplyPlan: Sendable {
             desired: { state in
                 guard state.lineage == file.lineage else { throw file.refusal(ofAnotherClusterIn: location) }
                 return desired
-            }, drain: drain, consents: opensToWorld ? [.openToWorld] : [], savedPlan: file)
+            }, drain: drain, acceptedRisks: opensToWorld ? [.openToWorld] : [], savedPlan: file)
         if file.plan.limits != nil {
             run.command = .applyPhases(planDigest: digest)
             run.planners = Self.phases.map { planner in
                 { open, desired, _ in try await open.planWithinLimits(desired, drain: drain, planner) }
             }
             run.laterRoll = .lastPhase
-            if file.breaksClients == true { run.consents.insert(.breakClients) }
+            if file.breaksClients == true { run.acceptedRisks.insert(.breakClients) }
         }
         var results = try await context.execute(run, on: file.plan.cluster.name, yes: yes) { plan in
             var plan = plan

@@ -24,7 +24,7 @@ public struct ReconcileCluster: Sendable {
             command: .reconcile,
             planners: planners.map { planner in { open, desired, _ in try await open.plan(desired, drain: options.drain, planner) } },
             desired: { spec?.resolved(as: $0.desired) ?? $0.desired }, drain: options.drain,
-            consents: options.consents.union(opensToWorld ? [.openToWorld] : []), laterRoll: .lastPhase)
+            acceptedRisks: options.acceptedRisks.union(opensToWorld ? [.openToWorld] : []), laterRoll: .lastPhase)
         return try await context.execute(run, on: name, spec: spec, yes: yes, preview: preview)
     }
 }

@@ -25,7 +25,7 @@ public struct RollCluster: Sendable {
             self.removesOnFailure = removesOnFailure
         }
 
-        var consents: Set<PlanRun.Consent> {
+        var acceptedRisks: Set<PlanRun.Risk> {
             Set((removesOnFailure ? [.removeFailedMachines] : []) + (breaksClients ? [.breakClients] : []))
         }
     }
@@ -57,7 +57,7 @@ public struct RollCluster: Sendable {
                     }
                 }
             ], desired: { (spec ?? $0.desired).resolved(as: $0.desired) }, drain: options.drain,
-            consents: options.consents.union(opensToWorld ? [.openToWorld] : []))
+            acceptedRisks: options.acceptedRisks.union(opensToWorld ? [.openToWorld] : []))
         return try await context.execute(run, on: name, spec: spec, yes: yes, preview: preview).finalResult
     }
 }

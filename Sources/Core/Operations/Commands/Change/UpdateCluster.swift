@@ -29,7 +29,7 @@ public struct UpdateCluster: Sendable {
         }
         let run = PlanRun(
             command: .update, planners: [planner], desired: { (spec ?? $0.desired).resolved(as: $0.desired) }, drain: drain,
-            consents: opensToWorld ? [.openToWorld] : [])
+            acceptedRisks: opensToWorld ? [.openToWorld] : [])
         return try await context.execute(run, on: name, spec: spec, yes: yes, preview: preview).finalResult
     }
 }

@@ -61,7 +61,7 @@ public struct UpgradeCluster: Sendable {
                     desired.spec.kubernetesVersion = version
                     if let assets = options.assets { desired.spec.assets.source = assets }
                     return desired
-                }, drain: options.drain, consents: options.breaksClients ? [.breakClients] : [], laterRoll: .lastPhase)
+                }, drain: options.drain, acceptedRisks: options.breaksClients ? [.breakClients] : [], laterRoll: .lastPhase)
             run.unplanned = versions.dropFirst(index + 1).map { "the upgrade to \($0) rolls every machine again, including the new ones" }
             results += try await context.execute(run, on: name, yes: yes, preview: preview)
             // Later upgrades depend on the result of this one, so they can't be previewed.

@@ -114,7 +114,7 @@ public struct CollectReport: Sendable {
     private func addSinglePoints(of state: ClusterState, seen: Observation, to report: inout ClusterReport, redactor: Redactor) async {
         do {
             let forecast = try await withTimeLimit(limits.validationTime, doing: "rehearsing a loss") {
-                try await ForecastLoss(context).forecast(state, losing: LossForecast.anyTarget, seen: seen)
+                try await RehearseLoss(context).forecast(state, losing: LossForecast.anyTarget, seen: seen)
             }
             var points: [String: String] = [:]
             for scenario in forecast.scenarios { points[scenario.name] = scenario.summary.map { redactor.redact($0) } }

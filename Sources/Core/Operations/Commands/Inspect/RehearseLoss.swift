@@ -8,7 +8,7 @@ public import Planning
 import StateStore
 
 /// Predicts what the loss of a zone or a machine would break. Takes no lock and changes nothing.
-public struct ForecastLoss: Sendable {
+public struct RehearseLoss: Sendable {
     private static let doing = "rehearsing a loss"
 
     private let context: OperationContext

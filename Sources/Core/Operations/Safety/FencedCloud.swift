@@ -2,7 +2,7 @@ import ClusterModel
 
 /// A cloud that checks the fence before mutating calls. An interrupt cancels its reads unless a plan is being applied: there each step
 /// decides, because a read may be part of a change.
-struct GuardedCloud: Cloud {
+struct FencedCloud: Cloud {
     let base: any Cloud
     /// The fence, or nil if the lock can't be lost.
     var fence: Fence?
@@ -29,13 +29,13 @@ struct GuardedCloud: Cloud {
 
     var services: CloudServices {
         let own = base.services
-        let reads = GuardedReads(base: own, cloud: self)
+        let reads = FencedReads(base: own, cloud: self)
         return CloudServices(
             checks: reads, advice: reads, facts: reads, lookups: reads,
-            loadBalancers: own.loadBalancers.map { GuardedLoadBalancers(base: $0, cloud: self) },
-            floatingAddress: own.floatingAddress.map { GuardedFloatingAddress(base: $0, cloud: self) },
-            volumes: own.volumes.map { GuardedVolumes(base: $0, cloud: self) },
-            issuers: own.issuers.map { GuardedIssuers(base: $0, cloud: self) })
+            loadBalancers: own.loadBalancers.map { FencedLoadBalancers(base: $0, cloud: self) },
+            floatingAddress: own.floatingAddress.map { FencedFloatingAddress(base: $0, cloud: self) },
+            volumes: own.volumes.map { FencedVolumes(base: $0, cloud: self) },
+            issuers: own.issuers.map { FencedIssuers(base: $0, cloud: self) })
     }
 
     // MARK: Reads
@@ -83,9 +83,9 @@ struct GuardedCloud: Cloud {
     }
 }
 
-private struct GuardedReads: CloudChecks, CloudAdvice, CloudFacts, CloudLookups {
+private struct FencedReads: CloudChecks, CloudAdvice, CloudFacts, CloudLookups {
     let base: CloudServices
-    let cloud: GuardedCloud
+    let cloud: FencedCloud
 
     func preflight(_ spec: Cluster) async throws {
         try await cloud.interruptibleRead { try await base.checks.preflight(spec) }
@@ -144,71 +144,71 @@ private struct GuardedReads: CloudChecks, CloudAdvice, CloudFacts, CloudLookups 
     }
 }
 
-private struct GuardedFloatingAddress: FloatingAddressService {
+private struct FencedFloatingAddress: FloatingAddressService {
     let base: any FloatingAddressService
-    let cloud: GuardedCloud
+    let cloud: FencedCloud
 
     func addressHolder(_ cluster: ClusterIdentity) async throws -> String? {
         try await cloud.interruptibleRead { try await base.addressHolder(cluster) }
     }
     func moveAddress(_ cluster: ClusterIdentity, to machine: String) async throws {
-        try await cloud.acting(for: GuardedCloud.request) { try await base.moveAddress(cluster, to: machine) }
+        try await cloud.acting(for: FencedCloud.request) { try await base.moveAddress(cluster, to: machine) }
     }
 }
 
-private struct GuardedLoadBalancers: LoadBalancerService {
+private struct FencedLoadBalancers: LoadBalancerService {
     let base: any LoadBalancerService
-    let cloud: GuardedCloud
+    let cloud: FencedCloud
 
     func targets(_ cluster: ClusterIdentity) async throws -> [String: TargetState] { try await base.targets(cluster) }
     func endpointRoutes(_ cluster: ClusterIdentity, to machine: String) async throws -> Bool {
         try await base.endpointRoutes(cluster, to: machine)
     }
     func joinEndpoint(_ cluster: ClusterIdentity, machine: String) async throws {
-        try await cloud.acting(for: GuardedCloud.request) { try await base.joinEndpoint(cluster, machine: machine) }
+        try await cloud.acting(for: FencedCloud.request) { try await base.joinEndpoint(cluster, machine: machine) }
     }
     func leaveEndpoint(_ cluster: ClusterIdentity, machine: String) async throws {
-        try await cloud.acting(for: GuardedCloud.request) { try await base.leaveEndpoint(cluster, machine: machine) }
+        try await cloud.acting(for: FencedCloud.request) { try await base.leaveEndpoint(cluster, machine: machine) }
     }
 }
 
-private struct GuardedVolumes: VolumeService {
+private struct FencedVolumes: VolumeService {
     let base: any VolumeService
-    let cloud: GuardedCloud
+    let cloud: FencedCloud
 
     func volumes(_ cluster: ClusterIdentity) async throws -> [VolumeRecord] {
         try await cloud.interruptibleRead { try await base.volumes(cluster) }
     }
     func deleteVolume(_ cluster: ClusterIdentity, id: String) async throws {
-        try await cloud.acting(for: GuardedCloud.machine) { try await base.deleteVolume(cluster, id: id) }
+        try await cloud.acting(for: FencedCloud.machine) { try await base.deleteVolume(cluster, id: id) }
     }
 }
 
-private struct GuardedIssuers: IssuerService {
+private struct FencedIssuers: IssuerService {
     let base: any IssuerService
-    let cloud: GuardedCloud
+    let cloud: FencedCloud
 
     func difference(ofIssuer request: IssuerRequest) async throws -> String? {
         try await cloud.interruptibleRead { try await base.difference(ofIssuer: request) }
     }
     func publishIssuer(_ request: IssuerRequest) async throws {
-        try await cloud.acting(for: GuardedCloud.request) { try await base.publishIssuer(request) }
+        try await cloud.acting(for: FencedCloud.request) { try await base.publishIssuer(request) }
     }
     func withdrawIssuers(_ cluster: ClusterIdentity, providers: [String], stores: [String]) async throws {
-        try await cloud.acting(for: GuardedCloud.request) { try await base.withdrawIssuers(cluster, providers: providers, stores: stores) }
+        try await cloud.acting(for: FencedCloud.request) { try await base.withdrawIssuers(cluster, providers: providers, stores: stores) }
     }
 }
 
 extension Infrastructure {
-    /// Returns the same clients with the cloud wrapped in a `GuardedCloud`.
+    /// Returns the same clients with the cloud wrapped in a `FencedCloud`.
     func guardingCloud(with fence: Fence? = nil, reusing recent: RecentObservation? = nil) -> Infrastructure {
         var infrastructure = self
-        infrastructure.cloud = GuardedCloud(base: bareCloud, fence: fence, recent: recent)
+        infrastructure.cloud = FencedCloud(base: bareCloud, fence: fence, recent: recent)
         return infrastructure
     }
 
     /// The provider's checks of existing hosts. Nil for a cloud that creates its own machines.
     var hostChecking: (any HostChecking)? { bareCloud as? any HostChecking }
 
-    private var bareCloud: any Cloud { (cloud as? GuardedCloud)?.base ?? cloud }
+    private var bareCloud: any Cloud { (cloud as? FencedCloud)?.base ?? cloud }
 }
