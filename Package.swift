@@ -172,7 +172,7 @@ let package = Package(
         tests("HetznerCloud", [subprocess, systemPackage]),
         tests("LocalCloud", ["Bootstrap", "HostFiles", subprocess]),
         tests("HostsCloud", ["Bootstrap", "Templates", subprocess, systemPackage]),
-        tests("Planning", ["Engine"]),
+        tests("Planning", ["Engine"], exclude: ["Input/Golden"]),
         tests("PlanAudit", []),
         tests("Redaction", ["Addons"]),
         tests("Engine", []),

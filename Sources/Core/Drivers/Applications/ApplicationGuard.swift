@@ -61,19 +61,20 @@ package final class ApplicationGuard: Sendable {
     /// - Parameter seen: the observation that the plan was based on.
     package init?(for plan: Plan, seen: Observation?, baseline: Baseline?, drain: DrainOverrides) {
         guard drain.skipsPodWait != true, !plan.takesClusterDown else { return nil }
-        let running = Set((seen?.cloud.machines ?? []).filter { $0.status == .running }.map(\.name))
+        func machines(where passes: (MachineCondition) -> Bool) -> Set<String> { seen?.machines(where: passes) ?? [] }
+        let running = machines { $0.power == .running }
         let nodes = seen?.cluster.api.status == .ready ? seen?.cluster.nodes ?? [] : []
         returnPoints = ReturnPoints(plan)
-        servingNodes = running.intersection(nodes.filter(\.isServing).map(\.name))
+        servingNodes = machines(where: \.runsPods).intersection(nodes.map(\.name))
         isForced = drain.isForced == true
         announced = Dictionary(
             (plan.outages ?? []).filter { [.noOtherNode, .nowhereToGo].contains($0.cause) && !$0.needsConsent }
                 .map { ($0.application, $0) },
             uniquingKeysWith: { first, _ in first })
         let known = Set((seen?.cloud.machines ?? []).map(\.name)).union(plan.targets(of: .deleteMachine))
-        let withoutKubelet = servingNodes.filter { seen?.hosts[$0]?.facts?.lacksKubelet == true }
+        let withoutKubelet = servingNodes.intersection(machines(where: \.lacksKubelet))
         harmed = HarmedApplications(baseline, pods: seen?.cluster.workload?.pods)
-        reachedMachines = running.filter { seen?.hosts[$0]?.facts != nil }
+        reachedMachines = machines { $0.power == .running && $0.login == .works }
         workingNodes = servingNodes.intersection(reachedMachines).subtracting(withoutKubelet)
         begunNodes = Set(nodes.filter { $0.annotations[DesiredNode.cordonAnnotation] != nil }.map(\.name))
         allowedDisruptions = seen?.cluster.workload?.allowedDisruptions ?? [:]

@@ -19,9 +19,8 @@ package final class KubeletCheck: Sendable {
     /// - Parameter seen: the observation that the plan was based on.
     package init(login: MachineLogin, seen: Observation) {
         self.login = login
-        knownDown = Set(seen.hosts.filter { $0.value.facts?.lacksKubelet == true }.keys)
-            .union(seen.cluster.nodes.filter { !$0.isReady }.map(\.name))
-        unreachable = Mutex(Set(seen.hosts.filter { $0.value.facts == nil }.keys))
+        knownDown = seen.machines(where: \.isKubeletKnownDown)
+        unreachable = Mutex(seen.machines { $0.login == .failed })
     }
 
     /// Returns whether the kubelet of a node that is being drained is known to have stopped.

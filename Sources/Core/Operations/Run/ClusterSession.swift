@@ -306,7 +306,7 @@ struct ClusterSession: Sendable {
                 try await Admission(context).recordAppliedSpec(state, seen: seen, in: cloud, session: session)
             }
         }
-        let broken = await memory.observation?.brokenMachines(of: await journal.state()) ?? []
+        let broken = await memory.observation?.machines(of: await journal.state(), where: \.isBroken) ?? []
         let leaving = Set(plan.targets(of: .deleteMachine))
         let checks = RollChecks(Prober(clients: clients, run: context.run), plan: plan, state: await journal.state(), broken: broken)
         let runID = RunID.text(operation, at: context.run.now())

@@ -59,7 +59,7 @@ extension Phases {
         let own = first.disruptionsByMachine
         let all = later.reduce(own) { known, plan in known.merging(plan.disruptionsByMachine) { earlier, _ in earlier } }
         // The roll treats a machine that is down differently once the first plan has started or replaced it.
-        let down = try await open.lastObservation().downMachines(of: try await open.session.known())
+        let down = try await open.lastObservation().machines(of: try await open.session.known()) { !$0.isInService }
         let returning = down.intersection(first.steps.map(\.machineName))
         var plan = first
         if isRollPhase, returning.isEmpty, let current, current.represents(all, beyond: own) {

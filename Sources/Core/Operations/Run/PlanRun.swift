@@ -194,7 +194,7 @@ struct Phases {
         guard seen.cluster.api.status == .ready else {
             return (try? await run.planners.last?(open, desired, nil))?.isDeferred(by: .controlPlaneResize) == true
         }
-        let broken = seen.brokenMachines(of: try await session.known())
+        let broken = seen.machines(of: try await session.known(), where: \.isBroken)
         return !plan.isDeferred
             && plan.steps.contains { [.connect, .startServices, .admitNode].contains($0.action.name) && broken.contains($0.machineName) }
     }

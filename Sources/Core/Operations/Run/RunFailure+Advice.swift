@@ -20,7 +20,7 @@ extension RunFailure {
     func advisingToReplace(brokenIn seen: Observation, after plan: Plan, state: ClusterState) -> RunFailure {
         // Without the API, as during a restore, any machine that has served may have been broken.
         let unknown = seen.cluster.api.status == .ready ? [] : state.machines.values.filter { $0.isNew != true }
-        let broken = seen.brokenMachines(of: state).union(unknown.map(\.name))
+        let broken = seen.machines(of: state, where: \.isBroken).union(unknown.map(\.name))
             .subtracting(plan.targets(of: .deleteMachine))
         var failure = self
         for (index, error) in report.errors.enumerated() {

@@ -147,7 +147,7 @@ extension Plan {
 extension Observation {
     /// The applications that have a ready pod on a running machine, or nil if the pods weren't read.
     var runningApplications: Set<Application>? {
-        let running = Set(cloud.machines.filter { $0.status == .running }.map(\.name))
+        let running = machines { $0.power == .running }
         return cluster.workload.map { Set($0.pods.filter { running.contains($0.node ?? "") }.guarded.keys) }
     }
 }

@@ -40,7 +40,7 @@ public struct Baseline: Codable, Sendable, Equatable {
         func isEvicted(_ pod: PodObservation) -> Bool {
             drained.contains(pod.node ?? "") || changes[pod.node ?? ""]?.evictingTaint(of: pod) != nil
         }
-        let down = seen.downMachines(of: state)
+        let down = seen.machines(of: state) { !$0.isInService }
         let lost = Set((plan.outages ?? []).filter { $0.cause == .nowhereToGo }.map(\.application))
         let ready = pods.filter { !down.contains($0.node ?? "") }.guarded.filter { !$0.key.isDaemonSet && !lost.contains($0.key) }
         guard let highest = ready.values.joined().filter(isEvicted).map(\.priority).max() else { return nil }

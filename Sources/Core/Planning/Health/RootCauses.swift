@@ -30,6 +30,7 @@ struct RootCauses {
     private let observation: Observation
     private let findings: [Finding]
     private let readyNodes: Set<String>
+    private let withoutEtcd: Set<String>
     private let pods: [String: PodObservation]
     /// The first problem at each address, the first for each pair of condition and address, and the first for each address and cause.
     private var byAddress: [String: Int] = [:]
@@ -50,7 +51,8 @@ struct RootCauses {
         findings = conditions.flatMap { condition in
             condition.problems.map { Finding(condition: condition.name, problem: $0, address: Address(text: $0.address)) }
         }
-        readyNodes = Set(observation.cluster.nodes.filter(\.isReady).map(\.name))
+        readyNodes = observation.machines(where: \.isNodeReady)
+        withoutEtcd = observation.machines(where: \.lacksEtcd)
         let allPods = findings.isEmpty ? [] : observation.cluster.workload?.pods ?? []
         pods = Dictionary(allPods.map { ($0.title, $0) }, uniquingKeysWith: { first, _ in first })
         for (index, finding) in findings.enumerated().reversed() {
@@ -241,10 +243,7 @@ struct RootCauses {
             ?? expiry(on: machine)
     }
 
-    private func stoppedEtcd(on machine: String) -> Int? {
-        guard let facts = observation.hosts[machine]?.facts, facts.services[.etcd] != "active" || !facts.hasEtcdData else { return nil }
-        return find("etcd", Address(.etcd, machine))
-    }
+    private func stoppedEtcd(on machine: String) -> Int? { withoutEtcd.contains(machine) ? find("etcd", Address(.etcd, machine)) : nil }
 
     /// Returns the problem of a member that runs, but has lost touch with a quorum that still works.
     private func isolatedEtcd(on machine: String) -> Int? {

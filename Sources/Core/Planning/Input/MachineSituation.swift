@@ -8,7 +8,7 @@ final class MachineSituation: Sendable {
     let facts: HostFacts?
     let unreachable: String?
     let node: NodeObservation?
-    let health: MachineHealth
+    let condition: MachineCondition
 
     init(_ design: DesiredMachine, input: PlanningInput) {
         self.design = design
@@ -16,41 +16,31 @@ final class MachineSituation: Sendable {
         record = input.seen.machines[design.name]
         node = input.seen.nodes[design.name]
         let host = input.observation.hosts[design.name]
-        health = MachineHealth(role: design.role, record: record, host: host, node: node)
+        condition = MachineCondition(entry, record: record, host: host, node: node)
         facts = host?.facts
         if case .unreachable(let reason)? = host { unreachable = reason } else { unreachable = nil }
     }
 
-    /// Whether the machine was created but the cloud no longer has it.
-    var isLost: Bool { entry?.isLost(seen: record) ?? false }
-    var needsCreation: Bool { !isLost && (record == nil || record?.status == .terminated || entry?.providerID == nil) }
-    var needsStart: Bool { record?.status == .stopped && !needsCreation }
+    var isLost: Bool { condition.isLost }
+    var needsCreation: Bool { entry?.providerID == nil }
+    var needsStart: Bool { condition.power == .stopped && !needsCreation }
     /// Whether the machine couldn't be inspected, because it is stopped or unreachable.
     var lacksFacts: Bool { facts == nil }
 
-    var isBroken: Bool { health.isBroken(node: node) }
+    var isBroken: Bool { condition.isBroken }
 
-    /// Whether this is a worker on an unreachable host. Only its owner can replace it, and waiting for it would block everything else.
-    var isSilentHost: Bool { record?.isSilent == true && design.role == .worker && entry?.isNew != true }
+    /// Whether this is a worker on an unreachable host. Waiting for it would block everything else.
+    var isSilentWorker: Bool { condition.isSilentHost && design.role == .worker }
 
     /// Whether the node is ready and admitted.
     var isReady: Bool { node?.isServing == true }
 
-    /// Whether the machine runs without kubelet. Its node shows as ready for most of a minute, but neither starts nor stops pods.
-    var lacksKubelet: Bool { facts?.lacksKubelet == true }
-
-    var takesPods: Bool { record?.status == .running && isReady && node?.unschedulable == false }
-
     /// Whether the node accepts pods, or will once an earlier run's cordon is removed.
-    var willTakePods: Bool { takesPods || (record?.status == .running && isReady && isMarkedByRoll) }
+    var willTakePods: Bool { condition.runsPods && (node?.unschedulable == false || isMarkedByRoll) }
 
     var isMarkedByRoll: Bool { node?.isMarkedByRoll == true }
 
     func isActive(_ service: NodeService) -> Bool { facts?.services[service] == "active" }
-}
-
-extension HostFacts {
-    public var lacksKubelet: Bool { services[.kubelet] != "active" }
 }
 
 extension MachineEntry {

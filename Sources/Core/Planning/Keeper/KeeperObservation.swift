@@ -146,7 +146,7 @@ extension KeeperObservation {
             let node = nodes[entry.name]
             return Machine(
                 name: entry.name, pool: entry.pool, role: entry.role,
-                condition: Self.condition(of: entry, record: records[entry.name], node: node, host: seen.hosts[entry.name]),
+                condition: Condition(MachineCondition(entry, record: records[entry.name], host: seen.hosts[entry.name], node: node)),
                 isNew: entry.hasNeverServed, isSpot: entry.design.market == .spot, zone: entry.zone,
                 needsAdmission: !entry.hasNeverServed && node?.isAdmitted == false, lacksEtcd: lacksEtcd(entry),
                 isExempt: node?.annotations[Self.exemptionAnnotation] == "true",
@@ -197,16 +197,17 @@ extension KeeperObservation {
             machines.filter { $0.role == .controlPlane }.compactMap { Outdated.reason($0, spec.controlPlane, spec) }.first?.description
         return outdated
     }
+}
 
-    private static func condition(of entry: MachineEntry, record: MachineRecord?, node: NodeObservation?, host: HostObservation?)
-        -> Condition
-    {
-        if entry.isLost(seen: record) { return .gone }
-        if record?.status == .unknown { return .unknown }
-        if record?.status == .stopped { return .stopped }
-        if record?.status == .running, !entry.isNode || node?.isReady == true { return .healthy }
-        if case .unreachable = host { return .hung }
-        return .notReady
+extension KeeperObservation.Condition {
+    init(_ machine: MachineCondition) {
+        self =
+            switch machine.power {
+            case .absent where machine.isLost: .gone
+            case .unknown: .unknown
+            case .stopped: .stopped
+            case .running, .absent: machine.needsNoRepair ? .healthy : machine.login == .failed ? .hung : .notReady
+            }
     }
 }
 

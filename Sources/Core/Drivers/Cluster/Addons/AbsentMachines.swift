@@ -1,4 +1,5 @@
 package import ClusterModel
+import Planning
 
 /// Keeps a step that works on every machine from waiting for the machines that are down or have been removed.
 ///
@@ -18,8 +19,8 @@ package struct AbsentMachines: Sendable {
         self.started = started
         removals = Dictionary(uniqueKeysWithValues: removed.map { ($0, Interrupt()) })
         guard let seen else { return }
-        let stopped = Set(seen.cloud.machines.filter { $0.status == .stopped }.map(\.name))
-        down = stopped.union(removed.filter { seen.hosts[$0]?.facts == nil }).subtracting(started)
+        let unreached = removed.subtracting(seen.machines { $0.login == .works })
+        down = seen.machines { $0.power == .stopped }.union(unreached).subtracting(started)
     }
 
     func isDown(_ machine: String) -> Bool { down.contains(machine) }

@@ -18,14 +18,6 @@ extension ForecastInput {
 }
 
 extension Observation {
-    /// Returns the machines that are stopped or lost, or whose node doesn't serve.
-    public func downMachines(of state: ClusterState) -> Set<String> {
-        let running = Set(cloud.machines.filter { $0.status == .running }.map(\.name))
-        let serving = Set(cluster.nodes.filter(\.isServing).map(\.name))
-        let down = state.machines.values.filter { !running.contains($0.name) || ($0.role.isNodeRole && !serving.contains($0.name)) }
-        return Set(down.map(\.name))
-    }
-
     /// Returns the observation as if these machines and their pods were running. The records have a placeholder for an address.
     fileprivate func reviving(_ names: Set<String>, of state: ClusterState) -> Observation {
         var seen = self

@@ -33,7 +33,7 @@ public struct ForecastInput: Sendable {
     public var applicationsToRead: [Application] {
         let drained = plan.targets(of: .drainNode)
         guard !drained.isEmpty else { return [] }
-        let down = seen.downMachines(of: state)
+        let down = seen.machines(of: state) { !$0.isInService }
         return (seen.cluster.workload?.pods ?? []).filter { !$0.isFinished }.byApplication.filter { application, pods in
             guard !application.isDaemonSet, pods.contains(where: { $0.isServing && drained.contains($0.node ?? "") }) else { return false }
             return pods.contains { !$0.isServing || down.contains($0.node ?? "") }

@@ -52,8 +52,8 @@ public struct OutageForecast {
         pinned = input.pinned
         needs = input.availabilities
         unready = input.pods.filter { !$0.isReady }.byApplication
-        let running = Set(seen.cloud.machines.filter { $0.status == .running }.map(\.name))
-        let working = seen.cluster.nodes.filter { $0.isServing && running.contains($0.name) }
+        let serving = seen.machines(where: \.runsPods)
+        let working = seen.cluster.nodes.filter { serving.contains($0.name) }
         let nodes = Dictionary(working.map { ($0.name, $0) }, uniquingKeysWith: { first, _ in first })
         self.nodes = nodes
         pods = (seen.cluster.workload?.pods ?? []).filter { nodes[$0.node ?? ""] != nil }

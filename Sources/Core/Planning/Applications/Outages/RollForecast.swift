@@ -18,7 +18,7 @@ struct RollForecast {
             describeRoll(changeSet, spec, input: input)
             describeTurns(changeSet, input: input)
             let leaving = (changeSet.leaving + changeSet.swaps.map(\.old) + changeSet.changes.map(\.machine)).filter {
-                $0.condition == .alive
+                $0.method == .drain
             }
             for machine in leaving {
                 describePods(machine.entry.name, options: input.drain.options(spec), input: input)
@@ -100,7 +100,7 @@ struct RollForecast {
             if changeSet.needsCanary, number > 1 { parts.append("\(changeSet.swaps[0].new.name) first and alone until it is healthy") }
             notes.append(parts.joined(separator: "; "))
             let turns = (number + budget.surge + budget.unavailable - 1) / (budget.surge + budget.unavailable)
-            let drains = surplus.count { $0.condition == .alive }
+            let drains = surplus.count { $0.method == .drain }
             let more = drains == 0 ? "" : ", and \(TerminalText.counted(drains, "more drain"))"
             let longest = Seconds((turns + drains) * input.drain.options(spec).timeout.value)
             notes.append(
@@ -118,7 +118,7 @@ struct RollForecast {
     /// Lists a pool's replacements and removals. Machines that are down or already replaced don't wait for the replacements.
     private mutating func describeTurns(_ changeSet: PoolChanges, input: PlanningInput) {
         let leaving = changeSet.leaving.enumerated().filter(\.element.isCreated).map {
-            ($1.entry.name, $1.isDown || $0 < changeSet.succeeded)
+            ($1.entry.name, $1.condition.isRemovedFirst || $0 < changeSet.succeeded)
         }
         for (name, isFirst) in leaving where isFirst { addTurn(of: name, successor: nil, input: input) }
         for swap in changeSet.swaps { addTurn(of: swap.old.entry.name, successor: swap.new.name, input: input) }
@@ -193,7 +193,7 @@ struct RollForecast {
         for swap in changeSet.swaps { addTurn(of: swap.old.entry.name, successor: swap.new.name, input: input) }
         for name in changeSet.changes.map(\.machine.entry.name) { addTurn(of: name, successor: name, input: input) }
         for machine in changeSet.leaving { addTurn(of: machine.entry.name, successor: nil, input: input) }
-        for machine in changeSet.leaving + changeSet.swaps.map(\.old) + changeSet.changes.map(\.machine) where machine.condition == .alive {
+        for machine in changeSet.leaving + changeSet.swaps.map(\.old) + changeSet.changes.map(\.machine) where machine.method == .drain {
             describePods(machine.entry.name, options: input.drain.options(nil), input: input)
         }
     }

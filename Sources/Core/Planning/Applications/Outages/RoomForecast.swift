@@ -18,7 +18,7 @@ struct RoomForecast {
 
     var outages: [Outage] {
         let findings = DrainRehearsal.findings(in: layout, input: input)
-        let broken = input.seen.brokenMachines(of: input.state)
+        let broken = input.seen.machines(of: input.state, where: \.isBroken)
         let isRepair = layout.turns.allSatisfy { broken.contains(layout.nodes[$0.drained].place) }
         let changed = Set(layout.turns.compactMap { layout.nodes[$0.drained].machine?.pool })
         var remedies: [String: String?] = [:]

@@ -33,7 +33,7 @@ struct RollLayout {
         addTurns(input)
         // A drained node comes after its changed self, and has the pods.
         let numbers = Dictionary(nodes.enumerated().map { ($1.model.name, $0) }, uniquingKeysWith: { $1 })
-        let down = input.seen.downMachines(of: input.state)
+        let down = input.seen.machines(of: input.state) { !$0.isInService }
         // Placeholders give way to every other pod.
         for pod in input.pods where !pod.isPlaceholder {
             let place = numbers[pod.node ?? ""]

@@ -15,10 +15,10 @@ extension Converge {
             }
             var before = [leaveEtcd(entry.name, after: membership + prerequisites, reason: machine.reason)]
             membership = before
-            switch machine.condition {
-            case .alive: before = [stopKubelet(of: machine, after: drain(machine, after: before))]
-            case .hung: before = [builder.add(Address(.machine, entry.name), .cloud(.stopMachine), after: before, reason: machine.reason)]
-            case .dead: break
+            switch machine.method {
+            case .drain: before = [stopKubelet(of: machine, after: drain(machine, after: before))]
+            case .stop: before = [builder.add(Address(.machine, entry.name), .cloud(.stopMachine), after: before, reason: machine.reason)]
+            case .unlist: break
             }
             before = [builder.add(Address(.node, entry.name), .cluster(.deleteNode), after: before, reason: machine.reason)]
             removeMachine(entry, after: before, reason: machine.reason)
@@ -102,8 +102,8 @@ extension Converge {
         let node = Address(.node, name)
         let reason = machine.reason
         var before = after
-        switch machine.condition {
-        case .alive:
+        switch machine.method {
+        case .drain:
             before = drain(machine, after: before)
             let services = stoppable([.apiAddress, .apiserver, .controllerManager, .scheduler], on: machine)
             if !services.isEmpty {
@@ -113,14 +113,14 @@ extension Converge {
                         guards: [.etcdQuorum], reason: Reason("services", old: "active", new: "others continue"))
                 ]
             }
-        case .hung, .dead: break
+        case .stop, .unlist: break
         }
         // A stopped member still counts, so in a cluster of two the other one would lose its quorum.
         before = [leaveEtcd(name, after: before, reason: reason)]
-        switch machine.condition {
-        case .alive: before = [stopKubelet(of: machine, after: before)]
-        case .hung: before = [builder.add(Address(.machine, name), .cloud(.stopMachine), after: before, reason: reason)]
-        case .dead: break
+        switch machine.method {
+        case .drain: before = [stopKubelet(of: machine, after: before)]
+        case .stop: before = [builder.add(Address(.machine, name), .cloud(.stopMachine), after: before, reason: reason)]
+        case .unlist: break
         }
         before = [builder.add(node, .cluster(.deleteNode), after: before, reason: reason)]
         return removeMachine(machine.entry, after: before, reason: reason)

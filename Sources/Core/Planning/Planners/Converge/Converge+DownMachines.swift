@@ -19,15 +19,15 @@ struct DownMachines {
             let replaced: [Retirement] = pool.swaps.map(\.old)
             retired += pool.leaving + replaced + pool.changes.map(\.machine)
             // A machine that already has its replacement waits for no drain. One that may still serve isn't drained without its own.
-            var candidates: [Retirement] = pool.leaving.prefix(pool.succeeded).filter { $0.condition == .dead }
+            var candidates: [Retirement] = pool.leaving.prefix(pool.succeeded).filter { $0.method == .unlist }
             candidates += pool.leaving.dropFirst(pool.succeeded)
-            candidates += replaced.filter { $0.condition != .alive }
+            candidates += replaced.filter { $0.method != .drain }
             down += candidates.filter { Self.goesFirst($0, input: input) }
         }
-        drained = retired.filter { !$0.isDown }.map(\.entry.name)
+        drained = retired.filter { !$0.condition.isRemovedFirst }.map(\.entry.name)
         guard !drained.isEmpty else { return }
-        for condition in [Retirement.Condition.dead, .hung, .alive] {
-            names += down.filter { $0.condition == condition }.map(\.entry.name)
+        for method in [Retirement.Method.unlist, .stop, .drain] {
+            names += down.filter { $0.method == method }.map(\.entry.name)
         }
         members = Set(names)
     }
@@ -36,13 +36,13 @@ struct DownMachines {
 
     private static func goesFirst(_ machine: Retirement, input: PlanningInput) -> Bool {
         let entry = machine.entry
-        guard machine.isDown, entry.providerID != nil else { return false }
+        guard machine.condition.isRemovedFirst, entry.providerID != nil else { return false }
         // An unreachable host can't be released while the spec lists it, and its failure must not block the others.
         if input.seen.machines[entry.name]?.isSilent == true, PoolHosts(entry.pool, of: input.desired.spec)?.lists(entry.design) == true {
             return false
         }
         // A machine that is still being set up has no pods.
-        return machine.condition == .dead || input.seen.nodes[entry.name]?.isAdmitted == true
+        return machine.method == .unlist || input.seen.nodes[entry.name]?.isAdmitted == true
     }
 }
 

@@ -10,7 +10,7 @@ extension Converge {
 
     /// Returns whether the machine has served, and its host doesn't respond although a control plane host does. It isn't worth waiting for.
     func isHostDown(_ machine: MachineSituation) -> Bool {
-        machine.record?.isSilent == true && machine.entry?.isNew != true && isSilent(machine)
+        machine.condition.isSilentHost && isSilent(machine)
     }
 
     /// Hosts that were removed while unreachable and are listed again. They still identify as machines of the cluster.

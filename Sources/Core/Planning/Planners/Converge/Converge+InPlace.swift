@@ -36,7 +36,7 @@ extension Converge {
         }
         let changes = changeSet.changes.filter { !changeSet.broken.contains($0.machine.entry.name) }
         // A DaemonSet can't roll out while a node is down, so those nodes come before the add-ons.
-        let early = changes.prefix(while: \.machine.isDown).count
+        let early = changes.prefix(while: \.machine.condition.isRemovedFirst).count
         // Finish an earlier run's changes first.
         var canary = validationsOfUnfinishedWorkers(in: changeSet.pool)
         for (index, change) in changes.enumerated() {
@@ -68,7 +68,7 @@ extension Converge {
                     Address(.host, name), .machine(.stageBinaries(version: version)), after: prerequisites + bastionSteps,
                     reason: Reason("kubernetesVersion", old: "\(old)", new: "\(version)")))
         }
-        if change.machine.condition == .alive {
+        if change.machine.method == .drain {
             let options = input.drain.options(keepingIn: pool)
             before = [builder.add(node, .cluster(.cordonNode), after: before, takes: takes, guards: guards, reason: reason)]
             before = [builder.add(node, .cluster(.drainNode(options: options)), after: before, reason: reason)]
@@ -92,7 +92,7 @@ extension Converge {
         let route = [routes[name]].compactMap { $0 }
         if let instanceType = change.instanceType {
             let stopped = builder.add(
-                machine, .cloud(.stopMachine), after: before, takes: change.machine.condition == .alive ? [] : takes, reason: reason)
+                machine, .cloud(.stopMachine), after: before, takes: change.machine.method == .drain ? [] : takes, reason: reason)
             let resized = builder.add(machine, .cloud(.resizeMachine(instanceType: instanceType)), after: [stopped], reason: reason)
             before = [
                 builder.add(

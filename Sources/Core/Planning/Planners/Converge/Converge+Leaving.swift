@@ -8,7 +8,7 @@ extension Converge {
             let staying: [String] = changeSet.budget == nil ? [] : (changeSet.kept + changeSet.added).map(\.name)
             let settled = staying.filter { !isBroken($0) }.compactMap { lastStep(of: $0) }
             for machine in changeSet.lost + changeSet.leaving.filter(isRemovedImmediately) {
-                let waits = machine.condition == .alive && !arrived.isEmpty
+                let waits = machine.method == .drain && !arrived.isEmpty
                 retire(machine, changeSet: changeSet, after: waits ? arrived : [])
                 if waits { arrived = [beginning(of: machine)] }
             }
@@ -47,7 +47,7 @@ extension Converge {
     /// Returns whether the machine is removed without waiting for any other removal. During an upgrade, waiting with a down node would
     /// deadlock: new workers wait for the add-ons, and a DaemonSet waits for that node to be removed.
     private func isRemovedImmediately(_ machine: Retirement) -> Bool {
-        !machine.isCreated || downMachines.contains(machine) || (machine.isDown && !addonsUpgraded.isEmpty)
+        !machine.isCreated || downMachines.contains(machine) || (machine.condition.isRemovedFirst && !addonsUpgraded.isEmpty)
     }
 
     /// The steps that a surplus machine without a working kubelet waits for, because its containers may still serve. Replacements are left
@@ -61,7 +61,7 @@ extension Converge {
     /// Returns the running machines whose replacements an earlier rolling update created. Each counts against the surge from the start.
     private func succeeded(_ changeSet: PoolChanges) -> [Retirement] {
         changeSet.budget == nil
-            ? [] : changeSet.leaving.prefix(changeSet.succeeded).filter { $0.condition != .dead && !isRemovedImmediately($0) }
+            ? [] : changeSet.leaving.prefix(changeSet.succeeded).filter { $0.method != .unlist && !isRemovedImmediately($0) }
     }
 
     private mutating func planSucceeded(_ changeSet: PoolChanges, after settled: [String]) {
@@ -90,7 +90,7 @@ extension Converge {
             let begun = before.isEmpty ? [] : [beginning(of: first)]
             for machine in leaving {
                 // Nothing runs on a dead machine, so no step waits for its removal.
-                let isDead = machine.condition == .dead
+                let isDead = machine.method == .unlist
                 let token = isDead || changeSet.budget != nil ? [] : [Token.surge(pool: changeSet.pool)]
                 let gone = retire(machine, changeSet: changeSet, after: before, takes: token, gives: token)
                 before = isDead || changeSet.budget == nil ? begun : [gone]
@@ -101,10 +101,10 @@ extension Converge {
 
     /// Returns the first step of the machine's removal.
     private func beginning(of machine: Retirement) -> String {
-        switch machine.condition {
-        case .alive: Step.id(Address(.node, machine.entry.name), .cordonNode)
-        case .hung: Step.id(Address(.machine, machine.entry.name), .stopMachine)
-        case .dead: Step.id(Address(.node, machine.entry.name), .deleteNode)
+        switch machine.method {
+        case .drain: Step.id(Address(.node, machine.entry.name), .cordonNode)
+        case .stop: Step.id(Address(.machine, machine.entry.name), .stopMachine)
+        case .unlist: Step.id(Address(.node, machine.entry.name), .deleteNode)
         }
     }
 
@@ -158,7 +158,7 @@ extension Converge {
     /// Returns whether the swap runs before the add-ons, because a DaemonSet can't roll out while a dead node is listed. It can't if the
     /// replacement needs the pod range of another worker, which is only removed after the add-ons.
     private func precedesAddons(_ swap: Swap) -> Bool {
-        guard !addonsUpgraded.isEmpty, swap.old.isDown else { return false }
+        guard !addonsUpgraded.isEmpty, swap.old.condition.isRemovedFirst else { return false }
         return !input.state.machines.values.contains {
             $0.podCIDR == swap.new.podCIDR && $0.role == .worker && $0.name != swap.old.entry.name
         }
@@ -178,15 +178,15 @@ extension Converge {
         // Avoid a cycle: the API step waits for a new control plane node, which waits for this machine's pod range.
         let apiReady = control.added.contains { $0.podCIDR == machine.entry.podCIDR } ? [] : self.apiReady
         // The Node of a down machine doesn't wait for its turn. The machine does, so its disk stays until the replacement works.
-        let isNodeFirst = machine.condition != .alive && downMachines.contains(machine)
+        let isNodeFirst = machine.method != .drain && downMachines.contains(machine)
         var before = (isNodeFirst ? [] : after) + apiReady
         func taken() -> [Token] {
             guard !isNodeFirst else { return [] }
             defer { takes = [] }
             return takes
         }
-        switch machine.condition {
-        case .alive:
+        switch machine.method {
+        case .drain:
             if isTainted {
                 before.append(builder.add(node, .cluster(.taintNode), after: tainted, reason: machine.reason))
             }
@@ -197,9 +197,9 @@ extension Converge {
             let options = input.drainOptions(removing: machine.entry, from: pool)
             let drained = builder.add(node, .cluster(.drainNode(options: options)), after: [cordoned], reason: machine.reason)
             before = [stopKubelet(of: machine, after: [drained])]
-        case .hung:
+        case .stop:
             before = [builder.add(Address(.machine, name), .cloud(.stopMachine), after: before, takes: taken(), reason: machine.reason)]
-        case .dead: break
+        case .unlist: break
         }
         let unlisted = builder.add(node, .cluster(.deleteNode), after: before + apiReady, takes: taken(), reason: machine.reason)
         // If the state is an older copy, the range may now belong to another machine.
@@ -217,7 +217,7 @@ extension Converge {
     /// Stops a drained machine's kubelet before its node is deleted.
     mutating func stopKubelet(of machine: Retirement, after: [String]) -> String {
         let name = machine.entry.name
-        guard !machine.stopsThroughCloud else {
+        guard !machine.condition.stopsThroughCloud else {
             return builder.add(
                 Address(.machine, name), .cloud(.stopMachine), after: after,
                 reason: Reason(

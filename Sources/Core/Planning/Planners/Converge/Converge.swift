@@ -61,8 +61,8 @@ struct Converge {
         let machines = fleet.machines.map { MachineSituation($0, input: input) }
         controlPlane = machines.filter { $0.design.role == .controlPlane }
         let allWorkers = machines.filter { $0.design.role == .worker }
-        workers = allWorkers.filter { !$0.isSilentHost }
-        warnings = allWorkers.filter(\.isSilentHost).map { Self.warning(onSilent: $0, in: input.state) }
+        workers = allWorkers.filter { !$0.isSilentWorker }
+        warnings = allWorkers.filter(\.isSilentWorker).map { Self.warning(onSilent: $0, in: input.state) }
         all = controlPlane + workers
         situations = Dictionary(all.map { ($0.design.name, $0) }, uniquingKeysWith: { first, _ in first })
         var summaries: [String: [String: String]] = [:]

@@ -71,7 +71,7 @@ struct BastionChanges: Equatable {
 }
 
 extension MachineSituation {
-    fileprivate var acceptsLogins: Bool { !needsCreation && record?.status == .running && facts != nil }
+    fileprivate var acceptsLogins: Bool { !needsCreation && condition.power == .running && condition.login == .works }
 }
 
 extension Converge {

@@ -197,7 +197,7 @@ struct ControlPlaneChanges: Equatable {
 
     private mutating func changeInPlace(_ change: InPlaceChange, _ input: PlanningInput) throws {
         let name = change.machine.entry.name
-        guard change.machine.condition != .hung, change.turn != .never else {
+        guard change.machine.method != .stop, change.turn != .never else {
             let advice = input.seen.machines[name]?.isSilent == true ? input.state.adviceForSilentHost(of: change.machine.entry) : nil
             throw SlipwayError(
                 .unreachable, at: Address(.machine, name), doing: "planning to change it in place", cause: "the machine does not answer",
@@ -277,11 +277,7 @@ private struct Context {
     var needsRepair: Bool { lost.contains { members?.contains($0.name) != false } }
 
     /// Returns whether the machine is a member whose etcd isn't running.
-    func isDead(_ machine: Retirement) -> Bool {
-        let name = machine.entry.name
-        let isBroken = input.observation.hosts[name]?.facts.map { $0.services[.etcd] != "active" || !$0.hasEtcdData } ?? false
-        return (machine.condition != .alive || isBroken) && members?.contains(name) == true
-    }
+    func isDead(_ machine: Retirement) -> Bool { machine.condition.isDeadMember && members?.contains(machine.entry.name) == true }
 
     func isUnlisted(_ entry: MachineEntry) -> Bool { hosts?.lists(entry.design) == false }
 
@@ -289,6 +285,6 @@ private struct Context {
     func difference(_ entry: MachineEntry) -> Reason? { Outdated.reason(entry, spec, input.desired.spec) }
 
     func retirement(_ entry: MachineEntry, _ reason: Reason) -> Retirement {
-        Retirement(MachineSituation(entry.design, input: input), entry, reason: reason, input: input)
+        Retirement(MachineSituation(entry.design, input: input), entry, reason: reason)
     }
 }

@@ -14,7 +14,7 @@ struct Fleet: Equatable {
     var disruptsMachines: Bool {
         !controlPlaneChanges.leaving.isEmpty || !controlPlaneChanges.swaps.isEmpty || !controlPlaneChanges.changes.isEmpty
             // This machine may only be temporarily unreachable.
-            || controlPlaneChanges.dead.contains { $0.condition != .dead }
+            || controlPlaneChanges.dead.contains { $0.method != .unlist }
             || poolChanges.contains { !$0.leaving.isEmpty || !$0.swaps.isEmpty || !$0.changes.isEmpty }
     }
 

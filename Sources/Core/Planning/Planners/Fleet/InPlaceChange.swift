@@ -24,7 +24,7 @@ struct InPlaceChange: Equatable {
         // Some binaries may be from another release, so nothing may start until all are installed.
         let isUnfinished = entry.isUpgrading == true || input.seen.nodes[entry.name] == nil
         turn =
-            if machine.condition == .dead {
+            if machine.method == .unlist {
                 .afterStart
             } else if self.instanceType == nil, !machine.isReached {
                 .never
@@ -46,7 +46,7 @@ struct InPlaceChange: Equatable {
     /// The machine after its start, if the change has to wait for that.
     var started: DesiredMachine {
         var design = machine.entry.design
-        if machine.condition == .dead { design.instanceType = instanceType ?? design.instanceType }
+        if machine.method == .unlist { design.instanceType = instanceType ?? design.instanceType }
         return design
     }
 }

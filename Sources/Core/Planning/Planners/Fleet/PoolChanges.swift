@@ -69,7 +69,7 @@ struct PoolChanges: Equatable {
             return
         }
         self.lost = lost.map {
-            $0.retirement(Reason("machine", old: "lost: " + $0.entry.absence(inCloud: "its cloud no longer has it")), input)
+            $0.retirement(Reason("machine", old: "lost: " + $0.entry.absence(inCloud: "its cloud no longer has it")))
         }
 
         removeUnneeded(from: &members, input: input)
@@ -98,7 +98,7 @@ struct PoolChanges: Equatable {
     /// Retires the machines that cluster-autoscaler has chosen.
     private mutating func removeUnneeded(from members: inout [Member], input: PlanningInput) {
         for member in members where input.unneeded.contains(member.entry.name) {
-            leaving.append(member.retirement(Reason("cluster-autoscaler", old: "no longer needs it"), input))
+            leaving.append(member.retirement(Reason("cluster-autoscaler", old: "no longer needs it")))
         }
         members.removeAll { input.unneeded.contains($0.entry.name) }
     }
@@ -112,7 +112,7 @@ struct PoolChanges: Equatable {
         let replaced: [String] = members.compactMap(\.entry.replaces).filter { names.contains($0) }
         // If the surplus only comes from a rolling update, keep unreachable hosts that have no replacement, because they can't be released.
         let isOfRoll = members.count - count <= replaced.count
-        let candidates = members.filter { !isOfRoll || !$0.situation.isSilentHost || replaced.contains($0.entry.name) }
+        let candidates = members.filter { !isOfRoll || !$0.situation.isSilentWorker || replaced.contains($0.entry.name) }
         var victims: [Member] = spec?.scales == true ? Self.oneOfEachPair(in: members, scope: scope) : []
         let paired = Set(victims.map(\.entry.name))
         let unpaired = candidates.filter { !paired.contains($0.entry.name) }
@@ -126,7 +126,7 @@ struct PoolChanges: Equatable {
             ? Reason("spec.pools", old: pool, new: "removed")
             : Reason("spec.pools[\(pool)].count", old: "\(formerCount)", new: "\(count)")
         for victim in victims {
-            leaving.append(victim.retirement(scope.reason(victim.entry, differs: victim.outdated) ?? reason, input))
+            leaving.append(victim.retirement(scope.reason(victim.entry, differs: victim.outdated) ?? reason))
             if !victim.isCreated { ranges.release(victim.entry.podCIDR, by: .lost) }
         }
     }
@@ -148,7 +148,7 @@ struct PoolChanges: Equatable {
         from members: inout [Member], spec: PoolSpec?, input: PlanningInput, scope: ChangeScope, ranges: inout PodRanges
     ) {
         for member in members where input.isSuperseded(member.entry, by: spec?.instanceTypes) && scope.removes {
-            leaving.append(member.retirement(member.outdated ?? Reason("instanceType"), input))
+            leaving.append(member.retirement(member.outdated ?? Reason("instanceType")))
             ranges.release(member.entry.podCIDR, by: .lost)
         }
         members.removeAll { input.isSuperseded($0.entry, by: spec?.instanceTypes) }
@@ -210,7 +210,7 @@ struct PoolChanges: Equatable {
                 continue
             }
             hasMover = hasMover || moves
-            leaving.append(member.retirement(.unlisted(member.entry), input))
+            leaving.append(member.retirement(.unlisted(member.entry)))
             if !member.isCreated { ranges.release(member.entry.podCIDR, by: .lost) }
         }
         members.removeAll { hosts?.lists($0.entry.design) != true }
@@ -224,7 +224,7 @@ struct PoolChanges: Equatable {
         ranges: inout PodRanges
     ) throws {
         let chosen = members.compactMap { member in selection.reason(member.entry, differs: member.outdated).map { (member, $0) } }
-        for machine in leaving.prefix(succeeded) where machine.condition != .dead { ranges.release(machine.entry.podCIDR, by: .replaced) }
+        for machine in leaving.prefix(succeeded) where machine.method != .unlist { ranges.release(machine.entry.podCIDR, by: .replaced) }
         guard !chosen.isEmpty else {
             // Machines that an earlier rolling update replaced are removed under the same budget.
             if succeeded > 0 { budget = try RollBudget(spec.update, count: count, unhealthy: 0, pool: pool, cluster: input.state.name) }
@@ -233,19 +233,19 @@ struct PoolChanges: Equatable {
         let rolled = Set(chosen.map(\.0.entry.name))
         members.removeAll { rolled.contains($0.entry.name) }
         // Stopped machines don't count, because they are started before any other is removed.
-        let unhealthy = members.count { !$0.isHealthy && $0.situation.record?.status != .stopped }
+        let unhealthy = members.count { !$0.isHealthy && $0.situation.condition.power != .stopped }
         let budget = try RollBudget(spec.update, count: count, unhealthy: unhealthy, pool: pool, cluster: input.state.name)
         self.budget = budget
         least = max(0, count - max(budget.allowed, unhealthy))
         // Don't wait for an unreachable host as long as another one is in service.
-        let silent = (members + chosen.map(\.0)).count { $0.situation.isSilentHost && !$0.isHealthy }
+        let silent = (members + chosen.map(\.0)).count { $0.situation.isSilentWorker && !$0.isHealthy }
         if spec.update.strategy == .inPlace, (members + chosen.map(\.0)).count(where: \.serves) > 1 {
             // A machine that an interrupted rolling update took down isn't broken, and still waits for its turn.
             broken = Set(chosen.map(\.0).filter { $0.isFailing && !$0.situation.isReady && !$0.situation.isMarkedByRoll }.map(\.entry.name))
         }
         least = max(min(1, least), least - silent - broken.count)
         // Machines that are out of service cost no capacity, so they go first, starting with down nodes, which block DaemonSets.
-        let idle = Dictionary(grouping: chosen.filter { !$0.0.serves }) { $0.0.retirement($0.1, input).isDown }
+        let idle = Dictionary(grouping: chosen.filter { !$0.0.serves }) { $0.0.situation.condition.isRemovedFirst }
         var ordered = idle[true, default: []] + idle[false, default: []]
         ordered += Self.zoneByZone(chosen.filter { $0.0.serves })
         for (index, (member, reason)) in ordered.enumerated() {
@@ -253,7 +253,7 @@ struct PoolChanges: Equatable {
             if spec.update.strategy == .inPlace, member.entry.providerID != nil,
                 Outdated.canChangeInPlace(member.entry, spec, input.desired.spec)
             {
-                let change = InPlaceChange(member.retirement(reason, input), instanceType: spec.instanceType, input: input)
+                let change = InPlaceChange(member.retirement(reason), instanceType: spec.instanceType, input: input)
                 switch change.turn {
                 case .now: changes.append(change)
                 case .afterStart:
@@ -264,7 +264,7 @@ struct PoolChanges: Equatable {
                 continue
             }
             // The host that one swap frees is the next plan's spare. An unreachable host can't be released.
-            let isSilent = member.situation.isSilentHost
+            let isSilent = member.situation.isSilentWorker
             guard names.room > 0, !isSilent else {
                 members.append(member)
                 if !isSilent { deferral = .hostInUse }
@@ -276,7 +276,7 @@ struct PoolChanges: Equatable {
             var design = try names.next(zone: zone, after: .replaced, ranges: &ranges)
             if style == .surge { ranges.release(member.entry.podCIDR, by: .replaced) }
             design.replaces = member.entry.name
-            swaps.append(Swap(old: member.retirement(reason, input), new: design, style: style))
+            swaps.append(Swap(old: member.retirement(reason), new: design, style: style))
         }
         // A selected machine that is waiting for a spare doesn't prove that new machines work.
         needsCanary = !members.contains { $0.isHealthy && $0.outdated == nil && !rolled.contains($0.entry.name) }
@@ -356,7 +356,7 @@ private final class Member {
     /// Whether the node will accept pods if it is kept.
     let isHealthy: Bool
     /// Whether the machine is broken, even if its node still accepts pods. An unreachable host doesn't count, because it can't be released.
-    var isFailing: Bool { situation.isBroken && !situation.isSilentHost }
+    var isFailing: Bool { situation.isBroken && !situation.isSilentWorker }
     /// The number of pods that a drain would move.
     let pods: Int
     /// Whether a persistent volume is on the machine's disk.
@@ -366,14 +366,12 @@ private final class Member {
         self.entry = entry
         let situation = MachineSituation(entry.design, input: input)
         self.situation = situation
-        serves = situation.takesPods && !situation.lacksKubelet
+        serves = situation.condition.runsPods && situation.node?.unschedulable == false && !situation.condition.lacksKubelet
         isHealthy = situation.willTakePods
         pods = input.seen.pods[entry.name]?.count { DrainVerdict($0, options: DrainOptions()) != .leave } ?? 0
         hasVolume = input.seen.volumeMachines.contains(entry.name)
         outdated = spec.flatMap { Outdated.reason(entry, $0, input.desired.spec, acceptingFallback: $0.fallsBack(from: input.fullZones)) }
     }
 
-    func retirement(_ reason: Reason, _ input: PlanningInput) -> Retirement {
-        Retirement(situation, entry, reason: reason, input: input)
-    }
+    func retirement(_ reason: Reason) -> Retirement { Retirement(situation, entry, reason: reason) }
 }
