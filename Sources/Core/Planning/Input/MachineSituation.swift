@@ -66,3 +66,8 @@ extension [MachineRecord] {
         }
     }
 }
+
+extension NodeObservation {
+    /// Whether the node has a taint or cordon from a rolling update.
+    var isMarkedByRoll: Bool { annotations[DesiredNode.cordonAnnotation] != nil || taints.contains(DesiredNode.leavingTaint) }
+}

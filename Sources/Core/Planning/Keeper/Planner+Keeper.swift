@@ -96,7 +96,7 @@ extension Planner {
     /// Plans restarting kubelet and containerd, which leaves containers running. Empty if the nodes have recovered. The plan doesn't wait
     /// for the nodes, because the keeper's next observations show whether it helped.
     private static func restart(_ machines: [String], _ input: PlanningInput) -> Plan {
-        var builder = PlanBuilder()
+        let builder = PlanBuilder()
         let reason = Reason("node", old: "not ready", new: "its services are restarted")
         for name in machines where input.seen.nodes[name]?.isReady != true {
             let address = Address(.service, "\(name)/node")

@@ -1,13 +1,17 @@
 import ClusterModel
 
 /// Collects a plan's steps and indexes them by ID, so that later steps can depend on or amend them.
-struct PlanBuilder {
+final class PlanBuilder {
     private(set) var steps: [Step] = []
+    var grants: [TokenGrant] = []
+    var warnings: [String] = []
+    /// The value for `Plan.networkSummary`.
+    var networkSummary: String?
     private var index: [String: Int] = [:]
 
     /// Adds a step and returns its id.
     @discardableResult
-    mutating func add(
+    func add(
         _ address: Address, _ action: Action, after: [String?] = [], tokens: [Token] = [], takes: [Token] = [],
         gives: [Token] = [], guards: [Guard] = [], reason: Reason
     ) -> String {
@@ -22,7 +26,7 @@ struct PlanBuilder {
     func contains(_ id: String) -> Bool { index[id] != nil }
 
     /// Modifies an existing step.
-    mutating func amend(_ id: String, _ change: (inout Step) -> Void) {
+    func amend(_ id: String, _ change: (inout Step) -> Void) {
         guard let index = index[id] else { preconditionFailure("the plan has no step \(id)") }
         change(&steps[index])
         steps[index].after = Self.distinct(steps[index].after)
@@ -38,7 +42,7 @@ struct PlanBuilder {
     }
 
     /// Sorts the steps topologically by `after`, keeping their current order where possible.
-    mutating func sort() {
+    func sort() {
         let dependencies: [[Int]] = steps.map { step in step.after.compactMap { index[$0] }.sorted() }
         var order: [Int] = []
         var isPlaced = [Bool](repeating: false, count: steps.count)

@@ -22,7 +22,7 @@ extension Planner {
                 hint: "rebuild the state: slipway update cluster \(cluster.name) --recover; then turn off the protection: "
                     + "slipway set cluster \(cluster.name) spec.deletionProtection=false")
         }
-        var builder = PlanBuilder()
+        let builder = PlanBuilder()
         var marked: String?
         if state?.deleting == false {
             marked = builder.add(

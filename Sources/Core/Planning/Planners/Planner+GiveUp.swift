@@ -4,7 +4,7 @@ extension Planner {
     /// Plans the cleanup after a failed rolling update: uncordons the nodes and deletes the machines in `made`, which never entered
     /// service.
     public static func giveUp(_ input: PlanningInput, made: [String]) -> Plan {
-        var builder = PlanBuilder()
+        let builder = PlanBuilder()
         let going = Set(made).intersection(input.state.machines.keys)
         for node in input.observation.cluster.nodes.sorted(by: { $0.name < $1.name })
         where (node.isMarkedByRoll || node.isExcludedFromLoadBalancers) && !going.contains(node.name) {

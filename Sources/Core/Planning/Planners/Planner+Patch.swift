@@ -42,7 +42,7 @@ private struct Patch {
     let input: PlanningInput
     let pending: [String: SystemPatch.Pending?]
     let interrupted: Set<String>
-    var builder = PlanBuilder()
+    let builder = PlanBuilder()
     var skipped: [String: PatchObstacle] = [:]
 
     private var name: String { input.state.name }

@@ -13,7 +13,7 @@ extension Planner {
         else { return nil }
         let reason = Reason("instanceType", old: machine.instanceType, new: spec.instanceType)
         guard scope.rolls(machine, differs: reason) else { return nil }
-        var builder = PlanBuilder()
+        let builder = PlanBuilder()
         let address = Address(.machine, machine.name)
         let stopped = status == .running ? builder.add(address, .cloud(.stopMachine), reason: reason) : nil
         builder.add(address, .cloud(.resizeMachine(instanceType: spec.instanceType)), after: [stopped], reason: reason)

@@ -13,7 +13,7 @@ extension Planner {
         try refuseStopping(running.filter { $0.market == .spot }, of: state.name)
         let controlPlane = running.filter { $0.role == .controlPlane }
         let reason = Reason("status", old: "running", new: "stopped")
-        var builder = PlanBuilder()
+        let builder = PlanBuilder()
         func stop(_ machine: MachineRecord, after: [String]) -> String {
             builder.add(Address(.machine, machine.name), .cloud(.stopMachine), after: after, guards: [.ownership], reason: reason)
         }

@@ -6,7 +6,7 @@ extension Planner {
     public static func rest(_ input: PlanningInput) throws -> Plan {
         try refuseDeleting(input.state)
         let members = input.state.machines.values.filter { $0.role == .controlPlane && $0.providerID != nil }.map(\.name).sorted()
-        var builder = PlanBuilder()
+        let builder = PlanBuilder()
         for name in members where members.count > 1 && ControlPlaneMembers.known(input.observation) == nil {
             let facts = input.observation.hosts[name]?.facts
             let services = [NodeService.apiserver, .controllerManager, .scheduler, .etcd].filter {
@@ -30,7 +30,7 @@ extension Planner {
         }
         guard hasEnded, members.count > 1, ControlPlaneRules.mark(input).isInitialised, ControlPlaneMembers.known(input.observation) == nil
         else { return nil }
-        var converge = try Converge(input, fleet: Fleet(input, scope: .start))
+        let converge = try Converge(input, fleet: Fleet(input, scope: .start))
         try converge.buildOfflineRenewal()
         return Plan(
             intent: intent, cluster: input.state.identity, steps: converge.builder.steps,

@@ -37,13 +37,13 @@ public enum Planner {
         try refuseDeleting(input.state)
         try checkMarks(input)
         let fleet = try Fleet(input, scope: .update)
-        var converge = try Converge(input, fleet: fleet)
-        try converge.buildRestore(of: backup, on: holder)
+        let converge = try Converge(input, fleet: fleet)
+        try RestoreSteps(fleet: converge.fleet, builder: converge.builder).plan(backup, on: holder)
         return Plan(
             intent: .restore, cluster: input.state.identity, steps: converge.builder.steps,
             tokens: [TokenGrant(.etcdMembership, count: 1), TokenGrant(.unavailable(pool: MachineRole.controlPlanePool), count: 1)],
-            warnings: converge.warnings,
-            deferrals: fleet.bastions.comesFirst ? [.bastion] : [], networkSummary: converge.networkSummary)
+            warnings: converge.builder.warnings,
+            deferrals: fleet.bastions.comesFirst ? [.bastion] : [], networkSummary: converge.builder.networkSummary)
     }
 
     private static func plan(_ input: PlanningInput, intent: Plan.Intent, scope: ChangeScope) throws -> Plan {
@@ -59,7 +59,7 @@ public enum Planner {
         let isBlocked = !input.knowsWorkload && fleet.disruptsMachines
         if isBlocked { fleet = try Fleet(input, scope: .grow) }
         let unknownAddons = deferralForUnknownAddons(input, intent: intent)
-        var converge = try Converge(input, fleet: fleet)
+        let converge = try Converge(input, fleet: fleet)
         if stoppedEtcdMachines.isEmpty {
             // A repair only replaces what was lost, and a start changes nothing.
             let isFullUpdate = [.create, .update, .roll, .restore].contains(intent)
@@ -72,18 +72,20 @@ public enum Planner {
         } else {
             try converge.buildStart(ofEtcdOn: stoppedEtcdMachines)
         }
-        if isBlocked { converge.warnings.append("the API is down, so workloads are unknown: removals are planned once it responds") }
-        converge.warnings += try EtcdUpgradeRules.warnings(input) + EvenControlPlane.warnings(for: converge.builder.steps, input)
+        if isBlocked {
+            converge.builder.warnings.append("the API is down, so workloads are unknown: removals are planned once it responds")
+        }
+        converge.builder.warnings += try EtcdUpgradeRules.warnings(input) + EvenControlPlane.warnings(for: converge.builder.steps, input)
         if !fleet.deferrals.isEmpty, input.usesExistingHosts {
             let rest =
                 intent == .roll
                 ? "the rest is planned once it is done" : "update plans the rest once it is done, also after slipway apply"
-            converge.warnings.append("this is the first part: \(rest)")
+            converge.builder.warnings.append("this is the first part: \(rest)")
         }
         if scope == .start {
             let lost = input.state.machines.values.filter { $0.isLost(seen: input.seen.machines[$0.name]) }.map(\.name).sorted()
             if !lost.isEmpty {
-                converge.warnings.append(
+                converge.builder.warnings.append(
                     "these machines are lost: \(lost.joined(separator: ", ")); "
                         + "slipway update cluster \(input.state.name) --yes replaces them")
             }
@@ -94,24 +96,27 @@ public enum Planner {
         if let unknownAddons { deferrals.append(unknownAddons) }
         if scope != .repair, try leavesZone(fleet, input) { deferrals.append(.networkZones) }
         // A failed publication would block a rolling update's replacements.
-        let publishes: Bool = [.create, .update, .restore].contains(intent) || (intent == .roll && !converge.mark.isInitialised)
+        let publishes: Bool = [.create, .update, .restore].contains(intent) || (intent == .roll && !converge.fleet.mark.isInitialised)
         if stoppedEtcdMachines.isEmpty, publishes {
             // Switching needs a second plan, in which a rolling update might replace its machines again.
-            if converge.planIssuer(switches: deferrals.isEmpty && [.create, .update].contains(intent)) { deferrals.append(.issuerSwitch) }
+            let issuer = IssuerSteps(fleet: converge.fleet, builder: converge.builder)
+            if issuer.plan(switches: deferrals.isEmpty && [.create, .update].contains(intent)) { deferrals.append(.issuerSwitch) }
         }
         let forecast = RollForecast(fleet, input: input)
         let release =
-            converge.builder.steps.isEmpty ? [] : ReleaseWarnings.all(for: converge.version, isCreate: intent == .create, now: input.now)
+            converge.builder.steps.isEmpty
+            ? [] : ReleaseWarnings.all(for: converge.fleet.version, isCreate: intent == .create, now: input.now)
 
         return Plan(
             intent: intent, cluster: input.state.identity, steps: converge.builder.steps,
             tokens: [
                 TokenGrant(.etcdMembership, count: 1), TokenGrant(.unavailable(pool: MachineRole.controlPlanePool), count: 1),
-            ] + converge.grants, warnings: release + converge.warnings + fleet.controlPlaneChanges.warnings + forecast.warnings,
+            ] + converge.builder.grants,
+            warnings: release + converge.builder.warnings + fleet.controlPlaneChanges.warnings + forecast.warnings,
             notes: forecast.notes.isEmpty ? nil : forecast.notes, turns: forecast.turns,
             deferrals: deferrals,
             deletesVolumes: input.drain.deletesVolumes, needsRoll: fleet.needsRoll, givesHostsBack: input.usesExistingHosts,
-            networkSummary: converge.networkSummary)
+            networkSummary: converge.builder.networkSummary)
     }
 
     /// Returns the reason to plan again once the API is back, if the command has to remove add-ons that the spec doesn't list. Only the API

@@ -3,14 +3,14 @@ public import ClusterModel
 extension Planner {
     /// Plans deleting the stale nodes, and nothing else.
     public static func deleteStaleNodes(_ input: PlanningInput) -> Plan {
-        var builder = PlanBuilder()
+        let builder = PlanBuilder()
         builder.deleteStaleNodes(input, after: [])
         return Plan(intent: .repair, cluster: input.state.identity, steps: builder.steps)
     }
 }
 
 extension PlanBuilder {
-    mutating func deleteStaleNodes(_ input: PlanningInput, after: [String]) {
+    func deleteStaleNodes(_ input: PlanningInput, after: [String]) {
         for name in input.observation.staleNodes(of: input.state) {
             add(Address(.node, name), .cluster(.deleteNode), after: after, reason: Reason("node", old: "its machine is gone"))
         }

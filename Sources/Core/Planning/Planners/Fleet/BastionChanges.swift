@@ -1,4 +1,3 @@
-import Bootstrap
 import ClusterModel
 
 /// The bastions to keep, create and delete. A cluster has one if its spec asks for it, and two during a replacement.
@@ -72,73 +71,4 @@ struct BastionChanges: Equatable {
 
 extension MachineSituation {
     fileprivate var acceptsLogins: Bool { !needsCreation && condition.power == .running && condition.login == .works }
-}
-
-extension Converge {
-    /// Adds the steps that create, start and delete bastions. Logins to nodes depend on them.
-    mutating func planBastions() {
-        let changeSet = bastions
-        for (entry, reason) in changeSet.leaving { removeMachine(entry, after: prerequisites, reason: reason) }
-        // Don't wait for an unreachable bastion that is being replaced anyway.
-        if changeSet.comesFirst, changeSet.swap != nil { return planBastionSwap() }
-        for machine in changeSet.kept { planBastion(machine) }
-        for design in changeSet.added { planBastion(MachineSituation(design, input: input)) }
-    }
-
-    private mutating func planBastion(_ machine: MachineSituation) {
-        let name = machine.design.name
-        if machine.needsCreation {
-            bastionSteps.append(bringUp(machine.design, after: prerequisites))
-        } else if machine.needsStart {
-            let started = builder.add(
-                Address(.machine, name), .cloud(.startMachine), after: prerequisites,
-                reason: Reason("status", old: "stopped", new: "running"))
-            bastionSteps.append(connect(name, after: [started], reason: Reason("login", new: "verified")))
-        } else if machine.facts == nil || !isKnownByItsOwnKey(machine) {
-            bastionSteps.append(connect(name, after: prerequisites, reason: Reason("login", old: machine.unreachable, new: "verified")))
-        }
-        deliverLogins(to: machine)
-    }
-
-    /// Delivers the authorized keys, which are a bastion's only content. No step waits for this, because current logins keep working.
-    private mutating func deliverLogins(to machine: MachineSituation) {
-        // Spec errors are reported when the nodes' content is planned.
-        guard let digest = try? input.content.specDigest(machine.design),
-            machine.facts?.specDigest != digest || machine.facts?.damagedFiles.isEmpty == false
-        else { return }
-        let host = Address(.host, machine.design.name)
-        let connected = Step.id(host, .connect)
-        builder.add(
-            host, .machine(.installContent(specDigest: digest)), after: builder.contains(connected) ? [connected] : prerequisites,
-            reason: Reason("logins", old: machine.facts?.specDigest.map(short), new: short(digest)))
-    }
-
-    /// Replaces the bastion. The old one is deleted after all other steps.
-    mutating func planBastionSwap() {
-        guard bastions.replaced != nil || bastions.swap != nil else { return }
-        let others = builder.steps.map(\.id)
-        if let (entry, reason) = bastions.replaced { removeMachine(entry, after: others, reason: reason) }
-        guard let swap = bastions.swap else { return }
-        let ready = bringUp(swap.new, after: prerequisites)
-        deliverLogins(to: MachineSituation(swap.new, input: input))
-        removeMachine(swap.old, after: others + [ready], reason: swap.reason)
-    }
-
-    private mutating func bringUp(_ design: DesiredMachine, after: [String]) -> String {
-        let created = builder.add(
-            Address(.machine, design.name), .cloud(.createMachine(design: design)), after: after,
-            reason: Reason("bastion", new: design.instanceType))
-        return connect(design.name, after: [created], reason: Reason("login", new: "verified"))
-    }
-
-    private mutating func connect(_ machine: String, after: [String], reason: Reason) -> String {
-        builder.add(Address(.host, machine), .machine(.connect), after: after, reason: reason)
-    }
-
-    /// Returns whether the bastion's initial host key has been replaced. This is the only setup that a crash can leave unfinished.
-    private func isKnownByItsOwnKey(_ machine: MachineSituation) -> Bool {
-        guard input.desired.spec.cloud.provider.traits.hostKeysAreSeeds else { return true }
-        guard let entry = machine.entry, let key = entry.hostKey else { return false }
-        return HostKeyRenewal.fingerprint(of: key) == entry.hostKeyFingerprint
-    }
 }

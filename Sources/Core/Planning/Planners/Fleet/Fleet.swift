@@ -95,7 +95,7 @@ extension PlanningInput {
 }
 
 /// Allocates a pod subnet to each machine, lowest first. If none is free, a new machine reuses the subnet of one that is deleted before it.
-/// `Converge.planReusedPodRanges` orders those steps.
+/// `WorkerRollStage` orders those steps.
 struct PodRanges {
     /// The machines whose deletion a new machine may wait for.
     enum Predecessors {

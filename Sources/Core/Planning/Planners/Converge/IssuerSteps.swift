@@ -10,15 +10,19 @@ public struct IssuerFacts: Sendable {
     public init() {}
 }
 
-extension Converge {
+/// Publishes, switches and withdraws the token issuer.
+struct IssuerSteps {
+    let fleet: FleetSituation
+    let builder: PlanBuilder
+
     /// Adds the issuer steps to an otherwise complete plan.
     /// - Parameter switches: Whether the plan delivers files to every API server, which allows switching the signing issuer afterwards.
     /// - Returns: Whether the issuer is switched. The next plan delivers that change to the API servers.
-    mutating func planIssuer(switches: Bool) -> Bool {
-        let wanted = TokenIssuer(input.desired.spec, uid: input.state.uid)
+    func plan(switches: Bool) -> Bool {
+        let wanted = TokenIssuer(fleet.spec, uid: fleet.input.state.uid)
         if let wanted { planPublication(of: wanted) }
-        guard let next = input.state.nextIssuer(for: input.desired.spec) else {
-            if input.content.issuer.retiresOldKey { planWithdrawal(keeping: wanted) }
+        guard let next = fleet.input.state.nextIssuer(for: fleet.spec) else {
+            if fleet.input.content.issuer.retiresOldKey { planWithdrawal(keeping: wanted) }
             return false
         }
         guard switches else { return false }
@@ -26,37 +30,37 @@ extension Converge {
         let all = builder.steps.map(\.id)
         builder.add(
             Address(.state, "issuer"), .record(.useIssuer(url: next)), after: all,
-            reason: Reason("issuer of tokens", old: input.state.issuerRecord.accepted.first, new: next))
-        warnings.append("API servers switch to the new issuer once all of them accept it: update then restarts them, one at a time")
+            reason: Reason("issuer of tokens", old: fleet.input.state.issuerRecord.accepted.first, new: next))
+        builder.warnings.append("API servers switch to the new issuer once all of them accept it: update then restarts them, one at a time")
         return true
     }
 
-    private mutating func planPublication(of issuer: TokenIssuer) {
-        let entry = input.state.issuerRecord
-        let difference = input.content.issuer.difference
+    private func planPublication(of issuer: TokenIssuer) {
+        let entry = fleet.input.state.issuerRecord
+        let difference = fleet.input.content.issuer.difference
         guard difference != nil || entry.publishing(issuer) != entry else { return }
         if let store = issuer.store?.url, entry.stores == [store], let signer = entry.accepted.first, signer != issuer.url,
             entry.providers.contains(signer)
         {
-            warnings.append(
+            builder.warnings.append(
                 "the new issuer's documents replace those in \(store): AWS may refuse the tokens that pods have, for up to an hour; "
                     + "to avoid that, give issuerStore another prefix")
         }
         let secrets = builder.steps.filter { $0.action.name == .ensureSecrets }.map(\.id)
         let first = builder.steps.filter { step in !secrets.contains(step.id) && Set(step.after).isSubset(of: secrets) }.map(\.id)
         let published = builder.add(
-            Address(.cluster, name), .cloud(.publishIssuer(url: issuer.url)), after: secrets,
+            Address(.cluster, fleet.name), .cloud(.publishIssuer(url: issuer.url)), after: secrets,
             reason: Reason("issuer of tokens", old: difference, new: "published"))
         // For a new cluster, publish first: it signs as this issuer from the start, and an unusable bucket fails before anything costs
         // money. In a running cluster, publishing must not block repairs.
-        guard !mark.isInitialised else { return }
+        guard !fleet.mark.isInitialised else { return }
         for id in first { builder.amend(id) { $0.after.append(published) } }
         builder.sort()
     }
 
     /// Withdraws earlier issuers. They still publish the old key, so a stolen copy could assume the roles that trust them.
-    private mutating func planWithdrawal(keeping issuer: TokenIssuer?) {
-        let entry = input.state.issuerRecord
+    private func planWithdrawal(keeping issuer: TokenIssuer?) {
+        let entry = fleet.input.state.issuerRecord
         let providers = entry.providers.filter { $0 != issuer?.url }
         // A user who hosts the documents may be serving them from a former store.
         let isUsers: Bool = issuer != nil && issuer?.store == nil
@@ -65,7 +69,7 @@ extension Converge {
         // Both steps write the issuer record in the state, so they must run in order.
         let published = builder.steps.filter { $0.action.name == .publishIssuer }.map(\.id)
         builder.add(
-            Address(.cluster, name), .cloud(.withdrawIssuers(providers: providers, stores: stores)), after: published,
+            Address(.cluster, fleet.name), .cloud(.withdrawIssuers(providers: providers, stores: stores)), after: published,
             reason: Reason("earlier issuers", old: "they publish the old key"))
     }
 }

@@ -2,25 +2,23 @@ import Bootstrap
 import ClusterModel
 
 /// Orders changes of the user's settings and of component versions, so that a bad one reaches a single machine.
-extension Converge {
-    func settingsChange(of machine: MachineSituation) -> SettingsChange? {
-        guard let facts = machine.facts, facts.settings ?? [:] != settingsSummaries[machine.design.pool] else { return nil }
-        return SettingsChange(
-            on: facts, to: NodeSettings(of: machine.design, in: spec), role: machine.design.role, nodeServices: spec.network.nodeServices)
-    }
+struct SettingsOrder {
+    let fleet: FleetSituation
+    let builder: PlanBuilder
+    let nodes: NodeSteps
 
     /// Makes workers wait for the control plane, whose nodes change one at a time, and then for one worker of their pool. Call it after all
     /// other steps are planned.
-    mutating func orderSettingsChanges() {
-        let first = controlPlane.flatMap(riskySteps)
-        for (_, machines) in Dictionary(grouping: workers, by: \.design.pool).sorted(by: { $0.key < $1.key }) {
+    func apply() {
+        let first = fleet.controlPlane.flatMap(riskySteps)
+        for (_, machines) in Dictionary(grouping: fleet.workers, by: \.design.pool).sorted(by: { $0.key < $1.key }) {
             let waiting = workersThatWait(among: machines)
             for (_, step) in waiting { builder.amend(step) { $0.after += first } }
             guard let canary = canary(among: machines, waiting: waiting.map(\.machine)) else { continue }
             let node = Address(.node, canary.design.name)
             let validated = builder.add(
                 node, .cluster(.validateNode),
-                after: apiReady + (prepared[canary.design.name] ?? []) + [Step.id(node, .admitNode)].filter(builder.contains),
+                after: nodes.apiReady + nodes.prepared[canary] + [Step.id(node, .admitNode)].filter(builder.contains),
                 reason: Reason("node", new: "healthy before others follow"))
             for (machine, step) in waiting where machine.design.name != canary.design.name {
                 builder.amend(step) { $0.after.append(validated) }
@@ -36,7 +34,7 @@ extension Converge {
             contentStep(of: machine).map { (machine: machine, step: $0) }
         }
         let isPoolStopped: Bool = unseen.count > 1 && machines.allSatisfy(\.lacksFacts) && unseen.contains(where: \.machine.needsStart)
-        let hasSettings: Bool = machines.first.map { !NodeSettings(of: $0.design, in: input.desired.spec).isEmpty } ?? false
+        let hasSettings: Bool = machines.first.map { !NodeSettings(of: $0.design, in: fleet.spec).isEmpty } ?? false
         // A node that is already down can't show whether the settings work, and they may be what repairs it.
         let serving = changing.filter(\.machine.isReady)
         return serving + (!serving.isEmpty || isPoolStopped && hasSettings ? unseen : [])
@@ -52,19 +50,24 @@ extension Converge {
     }
 
     private func hasRiskyChange(_ machine: MachineSituation) -> Bool {
-        repinned.contains(machine.design.name) || settingsChange(of: machine) != nil
+        repinning(of: machine) != nil || fleet.settingsChange(of: machine) != nil
+    }
+
+    /// Returns the step that gives a machine other versions of its companions, such as containerd, if it keeps its Kubernetes release.
+    private func repinning(of machine: MachineSituation) -> String? {
+        guard machine.facts?.binaries == machine.design.version ?? fleet.version else { return nil }
+        let step = Step.id(Address(.host, machine.design.name), .installBinaries)
+        return builder.contains(step) ? step : nil
     }
 
     /// Returns the steps that change the component versions or the settings of a machine that keeps running, in order.
     private func riskySteps(of machine: MachineSituation) -> [String] {
-        let name = machine.design.name
-        guard hasRiskyChange(machine), !changedInPlace.contains(name) else { return [] }
-        let binaries = repinned.contains(name) ? Step.id(Address(.host, name), .installBinaries) : nil
-        return [binaries, contentStep(of: machine)].compactMap(\.self)
+        guard hasRiskyChange(machine), !fleet.changedInPlace.contains(machine.design.name) else { return [] }
+        return [repinning(of: machine), contentStep(of: machine)].compactMap(\.self)
     }
 
     private func contentStep(of machine: MachineSituation) -> String? {
         let step = Step.id(Address(.host, machine.design.name), .installContent)
-        return builder.contains(step) && !changedInPlace.contains(machine.design.name) ? step : nil
+        return builder.contains(step) && !fleet.changedInPlace.contains(machine.design.name) ? step : nil
     }
 }

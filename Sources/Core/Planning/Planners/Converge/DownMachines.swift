@@ -44,12 +44,10 @@ struct DownMachines {
         // A machine that is still being set up has no pods.
         return machine.method == .unlist || input.seen.nodes[entry.name]?.isAdmitted == true
     }
-}
 
-extension Converge {
     /// Makes the drains of working machines wait until the Nodes of the down ones are deleted. Call it after all other steps are planned.
-    mutating func orderDrainsAfterDownMachines() {
-        let deletions: [String] = downMachines.names.map { Step.id(Address(.node, $0), .deleteNode) }
+    func orderDrains(in builder: PlanBuilder) {
+        let deletions: [String] = names.map { Step.id(Address(.node, $0), .deleteNode) }
         guard let last = deletions.last else { return }
         // A chain keeps the plan linear in size, because each drain then depends on one step.
         for (earlier, later) in zip(deletions, deletions.dropFirst()) { builder.amend(later) { $0.after.append(earlier) } }
@@ -59,7 +57,7 @@ extension Converge {
         while let id = queue.popLast() {
             if needed.insert(id).inserted { queue += dependencies[id] ?? [] }
         }
-        for name in downMachines.drained {
+        for name in drained {
             let cordon = Step.id(Address(.node, name), .cordonNode)
             guard builder.contains(cordon), !needed.contains(cordon) else { continue }
             builder.amend(cordon) { $0.after.append(last) }

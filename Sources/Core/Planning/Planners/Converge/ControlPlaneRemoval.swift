@@ -1,0 +1,60 @@
+import ClusterModel
+
+/// Removes one control plane machine without losing quorum.
+struct ControlPlaneRemoval {
+    let fleet: FleetSituation
+    let builder: PlanBuilder
+
+    /// Removes a member whose etcd isn't running. Returns the step after which it has left etcd.
+    func removeDead(_ machine: Retirement, after: [String]) -> String {
+        let left = leaveEtcd(machine.entry.name, after: after, reason: machine.reason)
+        delete(machine, after: machine.method == .drain ? drain(machine, after: [left]) : [left])
+        return left
+    }
+
+    /// Removes a node from the API endpoint and from etcd, then deletes its machine. Returns the last step.
+    func retire(_ machine: Retirement, after: [String]) -> String {
+        var before = after
+        if machine.method == .drain {
+            before = drain(machine, after: before)
+            let services = fleet.stoppable([.apiAddress, .apiserver, .controllerManager, .scheduler], on: machine)
+            if !services.isEmpty {
+                before = [
+                    builder.add(
+                        Address(.service, "\(machine.entry.name)/control-plane"), .machine(.stopServices(services: services)),
+                        after: before,
+                        guards: [.etcdQuorum], reason: Reason("services", old: "active", new: "others continue"))
+                ]
+            }
+        }
+        // A stopped member still counts, so in a cluster of two the other one would lose its quorum.
+        return delete(machine, after: [leaveEtcd(machine.entry.name, after: before, reason: machine.reason)])
+    }
+
+    func leaveEtcd(_ name: String, after: [String], reason: Reason) -> String {
+        builder.add(
+            Address(.etcd, name), .etcd(.leaveEtcd), after: after, tokens: [.etcdMembership], guards: [.etcdQuorum], reason: reason)
+    }
+
+    /// Cordons and drains the machine's node, if it has one.
+    private func drain(_ machine: Retirement, after: [String]) -> [String] {
+        let node = Address(.node, machine.entry.name)
+        guard fleet.input.seen.nodes[node.name] != nil else { return after }
+        let cordoned = builder.add(node, .cluster(.cordonNode), after: after, reason: machine.reason)
+        let options = fleet.input.drainOptions(removing: machine.entry, from: nil)
+        return [builder.add(node, .cluster(.drainNode(options: options)), after: [cordoned], reason: machine.reason)]
+    }
+
+    @discardableResult
+    private func delete(_ machine: Retirement, after: [String]) -> String {
+        let (name, reason) = (machine.entry.name, machine.reason)
+        let stopped: [String] =
+            switch machine.method {
+            case .drain: [builder.stopKubelet(of: machine, after: after)]
+            case .stop: [builder.add(Address(.machine, name), .cloud(.stopMachine), after: after, reason: reason)]
+            case .unlist: after
+            }
+        let unlisted = builder.add(Address(.node, name), .cluster(.deleteNode), after: stopped, reason: reason)
+        return builder.removeMachine(machine.entry, of: fleet, after: [unlisted], reason: reason)
+    }
+}

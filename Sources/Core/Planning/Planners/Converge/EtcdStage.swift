@@ -1,0 +1,102 @@
+import ClusterModel
+
+struct EtcdSteps {
+    var prepared: StepsByMachine
+    /// The latest membership change, which the next one waits for.
+    var membership: [String] = []
+    /// The step that records that etcd has formed, or nil if it already had.
+    var formed: String?
+}
+
+/// Forms etcd, or removes its dead members and joins the new ones.
+struct EtcdStage {
+    let fleet: FleetSituation
+    let builder: PlanBuilder
+    let network: NetworkSteps
+
+    func plan(after machines: MachineSteps) -> EtcdSteps {
+        var steps = EtcdSteps(prepared: machines.prepared)
+        removeDeadMembers(&steps)
+        guard fleet.mark.isInitialised else {
+            form(&steps)
+            return steps
+        }
+        planInitialisedMark(after: network.prerequisites)
+        for machine in fleet.controlPlane where !fleet.isJoining(machine) && (!machine.isActive(.etcd) || machine.needsStart) {
+            let started = builder.start([.etcd], part: "etcd", on: machine, of: fleet, after: steps.prepared[machine])
+            steps.prepared.append(started, to: machine)
+        }
+        removeMembersWithoutData(&steps)
+        for machine in fleet.controlPlane where fleet.isJoining(machine) { join(machine, &steps) }
+        return steps
+    }
+
+    /// Records that etcd is initialised, if the state or the network's tag doesn't say so yet.
+    /// - Returns: the step, or nil if both do.
+    @discardableResult
+    func planInitialisedMark(after: [String]) -> String? {
+        guard fleet.input.state.etcd != fleet.mark || fleet.taggedMark != fleet.mark else { return nil }
+        let behind = fleet.input.state.etcd != fleet.mark ? "the state" : "the network's tag"
+        return builder.add(
+            Address(.state, "etcd-initialised"), .record(.markEtcd(mark: fleet.mark)), after: after,
+            reason: Reason("etcd", old: "not yet noted in \(behind)", new: "initialised"))
+    }
+
+    private func form(_ steps: inout EtcdSteps) {
+        let members = fleet.controlPlane.map(\.design.name)
+        let token = "\(fleet.name)-\(fleet.input.state.uid)"
+        // An earlier run may have formed etcd with more machines. Delete those first, so that they don't keep that etcd alive.
+        let surplus = (fleet.control.dead + fleet.control.leaving).map { Step.id(Address(.machine, $0.entry.name), .deleteMachine) }
+        var before = steps.prepared.steps(of: fleet.controlPlane) + network.prerequisites + surplus
+        let forming = EtcdMark.initialising(token: token, members: members)
+        // The mark is written in two places, and a crash in between leaves one stale.
+        if fleet.input.state.etcd != forming || fleet.taggedMark != forming {
+            before.append(
+                builder.add(
+                    Address(.state, "etcd-initialising"), .record(.markEtcd(mark: forming)), after: before,
+                    reason: Reason("etcd", old: "never started", new: "may form once")))
+        }
+        let forms = builder.add(
+            Address(.etcd, fleet.name), .etcd(.formEtcd(token: token, members: members)), after: before, tokens: [.etcdMembership],
+            guards: [.neverInitialised], reason: Reason("etcd members", new: members.joined(separator: ", ")))
+        let marked = builder.add(
+            Address(.state, "etcd-initialised"), .record(.markEtcd(mark: .initialised(token: token))), after: [forms],
+            reason: Reason("etcd", old: "forming", new: "never formed again"))
+        for machine in fleet.controlPlane { steps.prepared.append(marked, to: machine) }
+        steps.formed = marked
+    }
+
+    /// Removes dead members before any new one joins, because they count against the quorum.
+    private func removeDeadMembers(_ steps: inout EtcdSteps) {
+        let removal = ControlPlaneRemoval(fleet: fleet, builder: builder)
+        for machine in fleet.control.dead {
+            if fleet.mark.isInitialised {
+                steps.membership = [removal.removeDead(machine, after: steps.membership + network.prerequisites)]
+            } else {
+                // The machine was never in use.
+                builder.removeMachine(machine.entry, of: fleet, after: network.prerequisites, reason: machine.reason)
+            }
+        }
+    }
+
+    /// Removes members that lost their data while the others kept theirs. They have to rejoin as new members, and etcd accepts no new
+    /// member while one is dead.
+    private func removeMembersWithoutData(_ steps: inout EtcdSteps) {
+        let members = ControlPlaneRules.memberNames(fleet.input) ?? []
+        for machine in fleet.controlPlane where machine.facts?.hasEtcdData == false && members.contains(machine.design.name) {
+            let left = ControlPlaneRemoval(fleet: fleet, builder: builder).leaveEtcd(
+                machine.design.name, after: steps.membership + network.prerequisites, reason: Reason("etcd member", old: "its data is gone")
+            )
+            steps.membership = [left]
+        }
+    }
+
+    private func join(_ machine: MachineSituation, _ steps: inout EtcdSteps) {
+        let others = steps.prepared.steps(of: fleet.controlPlane.filter { $0.design.name != machine.design.name })
+        let joined = builder.add(
+            Address(.etcd, machine.design.name), .etcd(.joinEtcd), after: steps.prepared[machine] + steps.membership + others,
+            tokens: [.etcdMembership], guards: [.etcdQuorum], reason: Reason("etcd member", old: "none", new: "learner, then voter"))
+        steps.membership = [joined]
+        steps.prepared.append(joined, to: machine)
+    }
+}

@@ -1,0 +1,132 @@
+import Bootstrap
+import ClusterModel
+
+/// The facts that all stages of `Converge` plan from. It is a class, because it is large and is passed around constantly.
+final class FleetSituation {
+    let input: PlanningInput
+    let spec: ClusterSpec
+    let version: KubernetesVersion
+    let controlPlane: [MachineSituation]
+    /// The workers, apart from those on hosts that don't respond.
+    let workers: [MachineSituation]
+    /// The control plane machines, and then the workers.
+    let all: [MachineSituation]
+    /// The control plane machines and workers, by name.
+    let situations: [String: MachineSituation]
+    let control: ControlPlaneChanges
+    let mark: EtcdMark
+    let poolChanges: [PoolChanges]
+    let bastions: BastionChanges
+    /// The machines that regular delivery skips: those changed in place, which get their content after they stop, and those of pools that
+    /// are no longer in the spec.
+    let changedInPlace: Set<String>
+    let downMachines: DownMachines
+    private let silentWorkers: [MachineSituation]
+    /// The `NodeSettings.summary` that each pool's machines should have.
+    private let settingsSummaries: [String: [String: String]]
+    private var knownCompanions: [MachineRole: [KubernetesVersion: [String]]] = [:]
+
+    init(_ fleet: Fleet, input: PlanningInput) throws {
+        let spec = input.desired.spec
+        guard let version = spec.kubernetesVersion else {
+            throw SlipwayError(.bug, doing: "planning", cause: "the Kubernetes version was not resolved")
+        }
+        (self.input, self.spec, self.version) = (input, spec, version)
+        let machines = fleet.machines.map { MachineSituation($0, input: input) }
+        controlPlane = machines.filter { $0.design.role == .controlPlane }
+        workers = machines.filter { $0.design.role == .worker && !$0.isSilentWorker }
+        silentWorkers = machines.filter(\.isSilentWorker)
+        all = controlPlane + workers
+        situations = Dictionary(all.map { ($0.design.name, $0) }, uniquingKeysWith: { first, _ in first })
+        var summaries: [String: [String: String]] = [:]
+        for machine in machines where summaries[machine.design.pool] == nil {
+            summaries[machine.design.pool] = NodeSettings(of: machine.design, in: spec).summary
+        }
+        settingsSummaries = summaries
+        control = fleet.controlPlaneChanges
+        mark = ControlPlaneRules.mark(input)
+        poolChanges = fleet.poolChanges
+        bastions = fleet.bastions
+        changedInPlace = Set((fleet.controlPlaneChanges.changes + fleet.poolChanges.flatMap(\.changes)).map(\.machine.entry.name))
+            .union(fleet.poolChanges.filter { !$0.isInSpec }.flatMap(\.kept).map(\.name))
+        downMachines = DownMachines(fleet, input: input)
+    }
+
+    var taggedMark: EtcdMark { ControlPlaneRules.taggedMark(input) }
+    var name: String { input.state.name }
+
+    var silentHostWarnings: [String] {
+        (silentWorkers + controlPlane.filter(isHostDown)).map { machine in
+            let effect = machine.design.role == .worker ? " and is left as it is" : ", which blocks changes to the control plane"
+            let advice = machine.entry.flatMap(input.state.adviceForSilentHost).map { "; \($0)" } ?? ""
+            return "\(machine.design.name) does not answer\(effect) (\(machine.unreachable ?? "not checked"))\(advice)"
+        }
+    }
+
+    /// The remaining machines whose upgrade an earlier run started and didn't finish.
+    var unfinishedUpgrades: [DesiredMachine] {
+        all.filter { $0.entry?.isUpgrading == true && !changedInPlace.contains($0.design.name) }.map(\.design)
+    }
+
+    /// Returns the steps that finish the interrupted upgrades of workers. Omits unreachable workers, so that no step waits for them.
+    /// - Parameter pool: The pool, or nil for all pools.
+    func validationsOfUnfinishedWorkers(in pool: String? = nil) -> [String] {
+        unfinishedUpgrades.filter { $0.role == .worker && situations[$0.name]?.unreachable == nil }
+            .filter { pool == nil || $0.pool == pool }
+            .map { Step.id(Address(.node, $0.name), .validateNode) }
+    }
+
+    func companionBinaries(for role: MachineRole, _ version: KubernetesVersion) throws -> [String] {
+        if let known = knownCompanions[role]?[version] { return known }
+        let companions = try NodeBinaries(for: role, version, of: spec).companions
+        knownCompanions[role, default: [:]][version] = companions
+        return companions
+    }
+
+    func refuseUnknown() throws {
+        let unknown = input.observation.cloud.machines.filter { $0.status == .unknown }
+        guard !unknown.isEmpty else { return }
+        let names = Set(all.map(\.design.name) + control.leaving.map(\.entry.name) + bastions.kept.map(\.design.name))
+        try unknown.filter { names.contains($0.name) }.refuseUnknown()
+    }
+
+    /// Returns whether the machine is a voting member of etcd, and runs both etcd and the API server.
+    func isActiveMember(_ machine: MachineSituation) -> Bool {
+        mark.isInitialised && machine.design.role == .controlPlane && machine.isActive(.etcd) && machine.isActive(.apiserver)
+            && !isJoining(machine)
+    }
+
+    /// Returns whether the machine is not yet a voting member.
+    func isJoining(_ machine: MachineSituation) -> Bool {
+        guard let members = ControlPlaneRules.members(input) else { return machine.entry?.providerID == nil }
+        let own = members.first { $0.name == machine.design.name }
+        return own == nil || own?.isLearner == true || (machine.facts.map { !$0.hasEtcdData || $0.isFormingEtcd } ?? false)
+    }
+
+    /// Returns whether the machine is running but unreachable while a control plane node is reachable.
+    func isSilent(_ machine: MachineSituation) -> Bool {
+        machine.unreachable != nil && controlPlane.contains { $0.facts != nil }
+    }
+
+    /// Returns whether the machine has served, and its host doesn't respond although a control plane host does. It isn't worth waiting for.
+    func isHostDown(_ machine: MachineSituation) -> Bool {
+        machine.condition.isSilentHost && isSilent(machine)
+    }
+
+    func settingsChange(of machine: MachineSituation) -> SettingsChange? {
+        guard let facts = machine.facts, facts.settings ?? [:] != settingsSummaries[machine.design.pool] else { return nil }
+        return SettingsChange(
+            on: facts, to: NodeSettings(of: machine.design, in: spec), role: machine.design.role, nodeServices: spec.network.nodeServices)
+    }
+
+    /// Returns the services that can be stopped gracefully. Without a login, the only option is to leave the cloud's endpoint.
+    func stoppable(_ services: [NodeService], on machine: Retirement) -> [NodeService] {
+        // Systemd refuses to stop a unit that doesn't exist. An interrupted run may have partly released a host, and kubelet's unit may
+        // have been deleted on any machine.
+        if let facts = input.observation.hosts[machine.entry.name]?.facts {
+            return services.filter { facts.services[$0] != nil || machine.entry.host == nil && $0 != .kubelet }
+        }
+        guard !machine.isReached else { return services }
+        return spec.cloud.provider.traits.sharesAPIAddress ? [] : services.filter { $0 == .apiAddress }
+    }
+}

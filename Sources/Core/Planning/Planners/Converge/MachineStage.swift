@@ -1,0 +1,101 @@
+import ClusterModel
+
+struct MachineSteps {
+    var prepared = StepsByMachine()
+    /// The step that routes each machine's pod range, if the route is missing.
+    var routes: [String: String] = [:]
+}
+
+/// Creates and starts machines, and delivers their binaries and files.
+struct MachineStage {
+    let fleet: FleetSituation
+    let builder: PlanBuilder
+    let network: NetworkSteps
+
+    private var delivery: Delivery { Delivery(fleet: fleet, builder: builder, network: network) }
+
+    /// Leaves out the content of active control plane members, which `APIStage` delivers in turns.
+    func plan() throws -> MachineSteps {
+        var steps = MachineSteps()
+        for machine in fleet.all { planCreation(of: machine, &steps) }
+        for machine in fleet.all { try planRoute(of: machine, &steps) }
+        try planContent(of: fleet.all.filter { !fleet.isActiveMember($0) }, &steps)
+        return steps
+    }
+
+    func planCreation(of machine: MachineSituation, _ steps: inout MachineSteps) {
+        guard machine.needsCreation else { return }
+        let design = machine.design
+        steps.prepared[machine] = [
+            builder.add(
+                Address(.machine, design.name), .cloud(.createMachine(design: design)), after: network.prerequisites,
+                reason: Reason("machine", new: design.host.map { "\($0.address)" } ?? design.instanceType))
+        ]
+    }
+
+    /// Also starts the machine if it is stopped.
+    func planRoute(of machine: MachineSituation, _ steps: inout MachineSteps) throws {
+        let design = machine.design
+        let lacksRoute = fleet.input.observation.cloud.routes[design.podCIDR.description] != design.name
+        if lacksRoute, let other = fleet.input.otherMachine(at: design.podCIDR, than: design.name) {
+            throw SlipwayError(
+                .refused, at: Address(.route, design.name), doing: "planning",
+                cause: "its pod range \(design.podCIDR) is routed to \(other), which exists and has pods in that range",
+                hint: "replace it: slipway rolling-update cluster \(fleet.name) --machine \(design.name) --yes")
+        }
+        // The route comes first where it can, because kubelet starts at boot and must find its pods reachable. EC2 refuses a route to a
+        // stopped instance.
+        let startsFirst = machine.needsStart && !fleet.spec.cloud.provider.traits.sharesHost
+        if startsFirst { planStart(of: machine, &steps) }
+        if lacksRoute {
+            steps.routes[design.name] = builder.add(
+                Address(.route, design.name), .cloud(.setRoute(podCIDR: design.podCIDR, machine: design.name)),
+                after: network.prerequisites + steps.prepared[machine], reason: Reason("pod range", new: "\(design.podCIDR)"))
+        }
+        if machine.needsStart, !startsFirst { planStart(of: machine, &steps) }
+    }
+
+    private func planStart(of machine: MachineSituation, _ steps: inout MachineSteps) {
+        let design = machine.design
+        var before = network.prerequisites + [steps.routes[design.name]].compactMap { $0 }
+        if let old = machine.entry?.instanceType, old != design.instanceType {
+            before.append(
+                builder.add(
+                    Address(.machine, design.name), .cloud(.resizeMachine(instanceType: design.instanceType)), after: network.prerequisites,
+                    reason: Reason("instanceType", old: old, new: design.instanceType)))
+        }
+        steps.prepared[machine].append(
+            builder.add(
+                Address(.machine, design.name), .cloud(.startMachine), after: before,
+                reason: Reason("status", old: "stopped", new: "running")))
+    }
+
+    func planContent(of machines: [MachineSituation], _ steps: inout MachineSteps) throws {
+        let machines = machines.filter { !fleet.changedInPlace.contains($0.design.name) }
+        for (machine, digest) in zip(machines, fleet.input.content.specDigests(machines.map(\.design))) {
+            let before = steps.prepared.steps(of: machine, or: network.prerequisites)
+            guard let delivered = try delivery.deliver(to: machine, digest: digest.get(), after: before, prepared: steps.prepared) else {
+                continue
+            }
+            steps.prepared[machine] = delivered
+        }
+    }
+
+    /// Stops the control plane services before delivering content. Without a quorum they serve no one, and a restarted etcd wouldn't become
+    /// healthy.
+    func planContentWhileStopped(of machine: MachineSituation, _ steps: inout MachineSteps) throws {
+        let services = [NodeService.apiserver, .controllerManager, .scheduler, .etcd].filter {
+            machine.facts?.services[$0].map { $0 != "inactive" } ?? false
+        }
+        guard !services.isEmpty else { return try planContent(of: [machine], &steps) }
+        let before = steps.prepared.steps(of: machine, or: network.prerequisites)
+        let address = Address(.service, "\(machine.design.name)/control-plane")
+        let digest = try fleet.input.content.specDigest(machine.design)
+        let after = before + [Step.id(address, .stopServices)]
+        guard let delivered = try delivery.deliver(to: machine, digest: digest, after: after, prepared: steps.prepared) else { return }
+        builder.add(
+            address, .machine(.stopServices(services: services)), after: before,
+            reason: Reason("services", old: "without a quorum", new: "stopped for new content"))
+        steps.prepared[machine] = delivered
+    }
+}

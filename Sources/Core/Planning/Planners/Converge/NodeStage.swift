@@ -1,0 +1,62 @@
+import ClusterModel
+
+/// The steps that bring every machine that stays into service.
+struct NodeSteps {
+    /// The steps that each machine's admission waits for.
+    var prepared: StepsByMachine
+    var apiReady: [String]
+    /// All work on the control plane so far, which its first replacement waits for.
+    var controlPlaneSettled: [String]
+    /// The steps that add-ons wait for, because their pods need nodes.
+    var readyForAddons: [String]
+}
+
+/// Starts each node's services and admits it.
+struct NodeStage {
+    let fleet: FleetSituation
+    let builder: PlanBuilder
+    let network: NetworkSteps
+    let etcd: EtcdSteps
+    let api: APISteps
+
+    func plan(routes: [String: String]) -> NodeSteps {
+        var prepared = api.prepared
+        var ready = api.ready + api.manifests
+        for machine in fleet.all where !fleet.changedInPlace.contains(machine.design.name) {
+            let admitted = admit(machine, route: routes[machine.design.name], &prepared)
+            // Add-ons don't wait for a machine that may never work again.
+            if let admitted, !machine.isBroken, !fleet.isSilent(machine) { ready.append(admitted) }
+        }
+        var settled = network.prerequisites + etcd.membership + api.ready + api.manifests
+        for machine in fleet.controlPlane { settled += prepared[machine] + [builder.admission(of: machine.design.name)].compactMap(\.self) }
+        return NodeSteps(prepared: prepared, apiReady: api.ready, controlPlaneSettled: settled, readyForAddons: ready)
+    }
+
+    /// Returns nil if nothing changes on this machine, whatever happens to others.
+    private func admit(_ machine: MachineSituation, route: String?, _ prepared: inout StepsByMachine) -> String? {
+        let design = machine.design
+        let before = prepared[machine] + api.ready + api.manifests + [route].compactMap(\.self)
+        func start(_ services: [NodeService], part: String, after: [String]) {
+            prepared.append(builder.start(services, part: part, on: machine, of: fleet, after: after), to: machine)
+        }
+        if let runtime = api.runtimes[design.name] {
+            // Start kubelet in parallel with the API servers, because some releases spend their first five seconds searching for Docker.
+            // The proxy doesn't wait for kubelet, because after a reboot kubelet waits for the proxy.
+            start([.kubelet], part: "kubelet", after: runtime + [route, etcd.formed].compactMap(\.self))
+            if fleet.spec.network.runsKubeProxy { start([.proxy], part: "proxy", after: before + runtime) }
+        } else {
+            start(fleet.spec.network.nodeServices, part: "node", after: before)
+        }
+        let wanted = fleet.input.desiredNode(of: design)
+        let difference: Reason? =
+            if let node = machine.node {
+                NodeDifference.first(wanted, node, providerID: machine.entry?.providerID)
+            } else {
+                Reason("node", new: "admitted")
+            }
+        guard difference != nil || !prepared[machine].isEmpty || route != nil else { return nil }
+        return builder.add(
+            Address(.node, design.name), .cluster(.admitNode(design: wanted)), after: before + prepared[machine],
+            reason: difference ?? Reason("node", new: "verified again"))
+    }
+}

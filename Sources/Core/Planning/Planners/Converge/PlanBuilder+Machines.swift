@@ -1,0 +1,60 @@
+import ClusterModel
+
+/// Steps that several stages add.
+extension PlanBuilder {
+    /// Returns the step that admits the machine's node, which is its last, or nil if the plan has none so far.
+    func admission(of machine: String) -> String? {
+        let id = Step.id(Address(.node, machine), .admitNode)
+        return contains(id) ? id : nil
+    }
+
+    /// Adds a step that starts the inactive services. Returns nil if there are none.
+    @discardableResult
+    func start(_ services: [NodeService], part: String, on machine: MachineSituation, of fleet: FleetSituation, after: [String]) -> String?
+    {
+        // This machine is stopped through the cloud anyway, and all its services are started afterwards.
+        guard machine.unreachable == nil || !fleet.changedInPlace.contains(machine.design.name) else { return nil }
+        let missing = machine.needsStart || machine.lacksFacts ? services : services.filter { !machine.isActive($0) }
+        guard !missing.isEmpty else { return nil }
+        return add(
+            Address(.service, "\(machine.design.name)/\(part)"), .machine(.startServices(services: missing)), after: after,
+            reason: Reason("services", old: machine.facts.map { statuses(missing, $0) }, new: "active"))
+    }
+
+    /// Returns the services' statuses, collapsed to one word if they are all the same.
+    private func statuses(_ services: [NodeService], _ facts: HostFacts) -> String {
+        let each = services.map { facts.services[$0] ?? "absent" }
+        return Set(each).count == 1 ? each[0] : each.joined(separator: ", ")
+    }
+
+    /// Stops a drained machine's kubelet before its node is deleted.
+    func stopKubelet(of machine: Retirement, after: [String]) -> String {
+        let name = machine.entry.name
+        guard !machine.condition.stopsThroughCloud else {
+            return add(
+                Address(.machine, name), .cloud(.stopMachine), after: after,
+                reason: Reason(
+                    "kubelet", old: machine.isReached ? "not ready" : "nobody can log in to stop it", new: "stopped with its machine")
+            )
+        }
+        return add(
+            Address(.service, "\(name)/node"), .machine(.stopServices(services: [.kubelet])), after: after,
+            reason: Reason("services", old: "active", new: "its node is removed"))
+    }
+
+    /// Deletes the route and then the machine, so that no traffic goes to a deleted machine. Does so even if the route wasn't observed,
+    /// because a cloud may keep but hide a route to a lost machine.
+    @discardableResult
+    func removeMachine(_ entry: MachineEntry, of fleet: FleetSituation, after: [String], reason: Reason) -> String {
+        var before = after
+        if fleet.input.otherMachine(at: entry.podCIDR, than: entry.name) == nil {
+            before = [add(Address(.route, entry.name), .cloud(.deleteRoute(podCIDR: entry.podCIDR)), after: before, reason: reason)]
+        }
+        return add(Address(.machine, entry.name), .cloud(.deleteMachine), after: before, guards: [.ownership], reason: reason)
+    }
+}
+
+extension String {
+    /// The start of a digest, as plans show it.
+    var abbreviated: String { String(prefix(12)) }
+}

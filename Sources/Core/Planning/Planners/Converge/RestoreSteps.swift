@@ -1,0 +1,86 @@
+import Bootstrap
+import ClusterModel
+
+/// Plans a restore. Every control plane machine must be reachable so that it can be stopped: a member that came back later with its old
+/// data would form a second cluster.
+struct RestoreSteps {
+    let fleet: FleetSituation
+    let builder: PlanBuilder
+
+    func plan(_ backup: String, on holder: String?) throws {
+        guard fleet.mark.isInitialised else {
+            throw SlipwayError(
+                .refused, at: Address(.etcd, fleet.name), doing: "planning the restore", cause: "the cluster's etcd was never formed",
+                hint: "finish creating it first: slipway update cluster \(fleet.name) --yes")
+        }
+        try fleet.refuseUnknown()
+        defer { builder.sort() }
+        let network = try NetworkStage(fleet: fleet, builder: builder).plan()
+        guard !fleet.bastions.comesFirst else { return }
+        // Include machines that were created but never recorded. Their planned steps adopt them.
+        var members = fleet.input.state.machines.values.filter { $0.role == .controlPlane }.sorted { $0.name < $1.name }
+            .map { MachineSituation($0.design, input: fleet.input) }.filter { $0.record.map { $0.status != .terminated } ?? false }
+        if let silent = members.first(where: { $0.lacksFacts && !$0.needsStart && !$0.needsCreation }) {
+            throw SlipwayError(
+                .unreachable, at: Address(.machine, silent.design.name), doing: "planning the restore",
+                cause:
+                    "the machine is running but does not answer (\(silent.unreachable ?? "not checked")): "
+                    + "it may still be serving the old data",
+                hint: silent.design.host.map {
+                    "fix it; if it has another address now, change its line: slipway edit cluster \(fleet.name); "
+                        + "or switch \($0.address) off for good, and \(fleet.spec.removalAdvice(forHostOf: silent.design))"
+                }
+                    ?? "fix it, or stop it in its cloud, and run the same command again to start it; if it never answers, delete it there: "
+                    + "Slipway will replace it")
+        }
+        if members.isEmpty, let new = fleet.controlPlane.first(where: \.needsCreation) { members = [new] }
+        guard let target = target(among: members, holder: holder) else {
+            throw SlipwayError(.bug, doing: "planning the restore", cause: "there is no machine to restore onto")
+        }
+        let hasLeader = ControlPlaneMembers.known(fleet.input.observation) != nil
+        let stage = MachineStage(fleet: fleet, builder: builder, network: network)
+        var steps = MachineSteps()
+        for machine in members {
+            stage.planCreation(of: machine, &steps)
+            try stage.planRoute(of: machine, &steps)
+            if hasLeader { try stage.planContent(of: [machine], &steps) } else { try stage.planContentWhileStopped(of: machine, &steps) }
+        }
+        var ready = network.prerequisites + steps.prepared.steps(of: members)
+        // A re-created network has no mark yet. Without it, a rebuilt state would take the restored cluster for a new one.
+        if let marked = EtcdStage(fleet: fleet, builder: builder, network: network).planInitialisedMark(after: ready) {
+            ready.append(marked)
+        }
+        builder.add(
+            Address(.etcd, fleet.name),
+            .etcd(.restoreEtcd(backup: backup, machine: target.design.name, members: members.map(\.design.name))),
+            after: ready,
+            tokens: [.etcdMembership], reason: Reason("etcd's data", old: "all that was written since is lost", new: backup))
+        if !EtcdBackup.raisesRevisions(fleet.version) { stopWatching() }
+    }
+
+    /// Returns the machine to restore onto: the one with the oldest release, even if it has to be started first, because an older etcd
+    /// can't join a newer one. Among equals, prefers the one that has the snapshot.
+    private func target(among members: [MachineSituation], holder: String?) -> MachineSituation? {
+        func release(_ machine: MachineSituation) -> KubernetesVersion { machine.design.version ?? fleet.version }
+        let lowest = members.filter { !$0.needsCreation }.map(release).min()
+        let oldest = members.filter { !$0.needsCreation && release($0) == lowest }
+        let answering = oldest.filter { $0.facts?.binaries != nil }
+        let candidates = [answering, oldest].first { !$0.isEmpty } ?? members
+        return candidates.first { $0.design.name == holder } ?? candidates.first
+    }
+
+    /// Stops kubelets and proxies, which would ignore the restored data as stale. They are started again with all other inactive services.
+    private func stopWatching() {
+        for (machine, host) in fleet.input.observation.hosts.sorted(by: { $0.key < $1.key }) {
+            let running = [NodeService.proxy, .kubelet].filter { host.facts?.services[$0] == "active" }
+            guard !running.isEmpty else { continue }
+            builder.add(
+                Address(.service, "\(machine)/node"), .machine(.stopServices(services: running)),
+                after: [Step.id(Address(.etcd, fleet.name), .restoreEtcd)],
+                reason: Reason("services", old: "active", new: "started again with the API"))
+        }
+        builder.warnings.append(
+            "pods that watch the API, such as operators, have to be restarted afterwards: etcd of this release cannot tell them that it "
+                + "went back")
+    }
+}
