@@ -44,6 +44,11 @@ import Testing
         #expect(Set(direct.map(\.file)) == streaming)
     }
 
+    /// `poll` returns nil after its timeout. A wait that may go on uses `pollThenContinue`.
+    @Test func noTimeoutIsDiscarded() throws {
+        #expect(try Self.lines(matching: #"_ = try\?? await [a-z.]*poll\("#).map { "\($0.file): \($0.text)" } == [])
+    }
+
     /// The runtime can crash on such a task. See `withChildTasks`.
     @Test func nothingDeclaresAnAsyncLet() throws {
         let found = try Self.lines(matching: #"(^|[{;]) *async +(let|var) "#, in: ["Sources", "Tests", "Benchmarks"])

@@ -199,7 +199,8 @@ import Testing
             let clients = ClusterClients(
                 try harness.context.infrastructure(state.place), secrets: try await harness.store.readSecrets("demo"),
                 run: harness.clock.context)
-            let check = DeepCheck(clients: clients, access: try await clients.api.access(state), state: state, run: harness.clock.context)
+            let check = DeepCheck(
+                clients: clients, access: try await clients.api.access(state), state: state, run: harness.clock.context, say: { _ in })
             let problems = try await check.adding(to: ValidationReport(cluster: "demo", isHealthy: true, conditions: [])).distinctProblems
             #expect(problems.map(\.address) == ["addon/dns"] && problems.first?.remedy.contains("logs") == true, "\(problems)")
         }

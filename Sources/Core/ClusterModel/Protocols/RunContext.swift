@@ -51,6 +51,16 @@ public struct RunContext: Sendable {
         }
     }
 
+    /// Polls like `poll`, for a wait whose timeout is no reason to stop.
+    /// - Parameter onTimeout: tells the user what didn't happen.
+    public func pollThenContinue(
+        every interval: Duration, for timeout: Duration, onTimeout: () -> Void,
+        onTransientError: @escaping @Sendable (SlipwayError) async throws -> Void = { _ in },
+        _ condition: @Sendable () async throws -> Bool?
+    ) async throws {
+        if try await poll(every: interval, for: timeout, onTransientError: onTransientError, condition) == nil { onTimeout() }
+    }
+
     private func poll<Value: Sendable>(
         for timeout: Duration, pause: @Sendable () async throws -> Void,
         _ onTransientError: (@Sendable (SlipwayError) async throws -> Void)?, _ condition: @Sendable () async throws -> Value?

@@ -21,7 +21,10 @@ struct TargetWait {
     {
         guard let balancers else { return }
         let lines = ProgressOnChange(context.progress)
-        _ = try await context.run.poll(every: Self.interval, for: Self.arrival, onTransientError: { lines.report($0.cause) }) {
+        try await context.run.pollThenContinue(
+            every: Self.interval, for: Self.arrival, onTimeout: { context.warn("load balancers route to no new machine yet: continuing") },
+            onTransientError: { lines.report($0.cause) }
+        ) {
             () -> Bool? in
             let targets = try await balancers.targets(state.identity)
             guard let own = targets[machine] else { return true }
@@ -54,7 +57,10 @@ struct TargetWait {
     func untilDeregistered(_ machine: String, state: ClusterState, context: StepContext) async throws {
         guard let balancers else { return }
         let lines = ProgressOnChange(context.progress)
-        _ = try await context.run.poll(every: Self.interval, for: Self.departure, onTransientError: { lines.report($0.cause) }) {
+        try await context.run.pollThenContinue(
+            every: Self.interval, for: Self.departure, onTimeout: { context.warn("load balancers still list \(machine): continuing") },
+            onTransientError: { lines.report($0.cause) }
+        ) {
             () -> Bool? in
             guard try await balancers.targets(state.identity)[machine] == .draining else { return true }
             lines.report("waiting until load balancers have deregistered it")

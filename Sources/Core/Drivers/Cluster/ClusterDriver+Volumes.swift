@@ -12,7 +12,10 @@ extension ClusterDriver {
         let own = all.filter { $0["spec"]?["nodeName"]?.text == node }.compactMap { $0["metadata"]?["name"]?.text }
         guard !own.isEmpty else { return }
         let lines = ProgressOnChange(context.progress)
-        _ = try await context.run.poll(every: .seconds(2), for: Self.detachment, onTransientError: { lines.report($0.cause) }) {
+        try await context.run.pollThenContinue(
+            every: .seconds(2), for: Self.detachment, onTimeout: { context.warn("volumes are still attached to \(node): continuing") },
+            onTransientError: { lines.report($0.cause) }
+        ) {
             () async throws -> Bool? in
             guard try await find(node, cluster)?.isReady == true else { return true }
             for name in own where try await cluster.get(path: "\(Self.attachments)/\(name)") != nil {

@@ -170,9 +170,11 @@ public struct ClusterDriver: Driver {
     }
 
     /// Waits briefly for the CSINode object, which kubelet needs to be ready. Kubelet reports its status when it gets its pod range and
-    /// then only every ten seconds, so assigning the range earlier costs ten seconds. A timeout is not an error.
+    /// then only every ten seconds, so assigning the range earlier costs ten seconds.
     private func waitForStorage(_ name: String, cluster: any ClusterAccess, context: StepContext) async throws {
-        _ = try await context.run.poll(every: .milliseconds(200), for: .seconds(5), onTransientError: { _ in }) {
+        try await context.run.pollThenContinue(
+            every: .milliseconds(200), for: .seconds(5), onTimeout: { context.progress("kubelet has no CSINode yet: continuing") }
+        ) {
             try await cluster.get(path: "/apis/storage.k8s.io/v1/csinodes/\(name)") == nil ? nil : true
         }
     }
@@ -199,7 +201,9 @@ public struct ClusterDriver: Driver {
             on: name, state: state,
             doing: "reading kubelet's start time")
         guard let start = Double(answer.text.trimmingCharacters(in: .whitespacesAndNewlines)) else { return }
-        _ = try await context.run.poll(every: .milliseconds(500), for: .seconds(30), onTransientError: { _ in }) {
+        try await context.run.pollThenContinue(
+            every: .milliseconds(500), for: .seconds(30), onTimeout: { context.progress("kubelet has sent no heartbeat yet: continuing") }
+        ) {
             try await lastHeartbeat().map { $0.timeIntervalSince1970 >= start } == true ? true : nil
         }
     }
@@ -208,7 +212,9 @@ public struct ClusterDriver: Driver {
     /// and until the controllers run in a new cluster. Before 1.26 it writes back a stale taint list, restoring a taint that was removed
     /// concurrently.
     private func waitForOwnTaint(_ name: String, cluster: any ClusterAccess, context: StepContext) async throws {
-        _ = try await context.run.poll(every: .milliseconds(250), for: .seconds(60), onTransientError: { _ in }) {
+        try await context.run.pollThenContinue(
+            every: .milliseconds(250), for: .seconds(60), onTimeout: { context.progress("Kubernetes still taints the node: continuing") }
+        ) {
             let taints = try await find(name, cluster)?.taints ?? []
             return taints.contains { $0.key == Taint.unreachableKey || $0.key == Taint.notReadyKey && $0.effect == .noSchedule }
                 ? nil : true

@@ -30,7 +30,8 @@ import Testing
         }
         let clock = TestClock()
         let start = clock.now
-        let left = try await PodRestart(api: api, run: clock.context, drain: DrainOverrides(deletesUnmanagedPods: true))(on: "a")
+        let left = try await PodRestart(api: api, run: clock.context, drain: DrainOverrides(deletesUnmanagedPods: true), say: { _ in })(
+            on: "a")
         #expect(left.map(\.name) == ["bare"] && evicted.withLock { $0 } == ["web-1"])
         #expect(clock.now.timeIntervalSince(start) < 10)
     }

@@ -214,7 +214,8 @@ import Testing
             let clients = ClusterClients(
                 try harness.context.infrastructure(state.place), secrets: try await harness.store.readSecrets("demo"),
                 run: harness.clock.context)
-            let check = DeepCheck(clients: clients, access: try await clients.api.access(state), state: state, run: harness.clock.context)
+            let check = DeepCheck(
+                clients: clients, access: try await clients.api.access(state), state: state, run: harness.clock.context, say: { _ in })
             let report = try await check.adding(to: ValidationReport(cluster: "demo", isHealthy: true, conditions: []))
             #expect(report.conditions.flatMap(\.problems).map(\.cause) == ["a test pod in pool nodes didn't start"])
             #expect(testObjects(harness) == [])

@@ -185,7 +185,7 @@ public struct RotateCluster: Sendable {
         let staying = state.machines.values.filter { $0.isNode && $0.providerID != nil && !going.contains($0.name) }.map(\.name).sorted()
         for machine in staying {
             context.say("\(machine) stays: restarting its pods one at a time")
-            let restart = PodRestart(api: try await open.clusterAccess(state), run: context.run, drain: drain)
+            let restart = PodRestart(api: try await open.clusterAccess(state), run: context.run, drain: drain, say: context.say)
             let left = try await restart(on: machine)
             guard !left.isEmpty else { continue }
             context.say(

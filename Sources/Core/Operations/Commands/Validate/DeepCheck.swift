@@ -11,6 +11,7 @@ struct DeepCheck: Sendable {
     let access: any ClusterAccess
     let state: ClusterState
     let run: RunContext
+    let say: @Sendable (String) -> Void
     var options = TestPodOptions()
 
     /// A cloud takes about half a minute to create and attach a volume.
@@ -212,7 +213,9 @@ struct DeepCheck: Sendable {
         }
         _ = try? await objects.concurrentMap { try? await access.delete($0) }
         // A pod that is still terminating would show up in the user's next command, and a volume would block `delete cluster`.
-        _ = try? await run.poll(every: .milliseconds(300), for: Self.cleanupTimeout) { [volumes] () -> Bool? in
+        let warning = "warning: the test's pods or volumes are still being deleted"
+        try? await run.pollThenContinue(every: .milliseconds(300), for: Self.cleanupTimeout, onTimeout: { say(warning) }) {
+            [volumes] () -> Bool? in
             try await (objects + volumes).concurrentMap { try await access.get($0) }.allSatisfy { $0 == nil } ? true : nil
         }
     }

@@ -99,7 +99,7 @@ public struct ValidateCluster: Sendable {
                 let seconds = DeepCheck.startTimeout.components.seconds
                 context.say("starting test pods; a pod or volume that never starts is reported after \(seconds) seconds")
                 let access = try await clients.api.access(state)
-                let check = DeepCheck(clients: clients, access: access, state: state, run: context.run, options: testPods)
+                let check = DeepCheck(clients: clients, access: access, state: state, run: context.run, say: context.say, options: testPods)
                 report = try await check.adding(to: report, pods: observation.cluster.workload?.pods ?? [])
             }
             report = (isStrict ? report.strict : report).grouped(state: state, observation: observation)
