@@ -261,7 +261,8 @@ import Testing
             return ["rotate", "cluster", "demo", "--authorities", "--yes"]
         },
         AdviceCase(
-            testDescription: "a volume is on the machine's own disk", sources: [#"["--delete-volumes"]"#], commands: ["--delete-volumes"],
+            testDescription: "a volume is on the machine's own disk", sources: ["command(with: [.deleteVolumes])"],
+            commands: ["--delete-volumes"],
             end: .healthy(without: [worker])
         ) { shell in
             let volume = BoundVolume(namespace: "default", claim: "data-db-0", nodes: [worker], isOfMachine: true)
@@ -317,7 +318,8 @@ import Testing
     @Test func noAdviceIsUntried() throws {
         let root = URL(fileURLWithPath: #filePath).deletingLastPathComponent().appendingPathComponent("../../Sources").standardized
         let known = Self.situations.flatMap(\.sources) + Self.others.values.flatMap(\.self)
-        let commands = /slipway (restore|delete|rotate) [^<]|--machine \\|--(delete-[a-z]+|forget-machines|break-clients|replace)\b/
+        let commands =
+            /slipway (restore|delete|rotate) [^<]|--machine \\|--(delete-[a-z]+|forget-machines|break-clients|replace)\b|\[\.delete/
         let words = /("|[;:,] | or | then | else | first )(remove|delete|restore) (?!cluster)[a-z]/
         let files = try #require(FileManager.default.enumerator(atPath: root.path)).compactMap { $0 as? String }.filter { path in
             // Skips help texts, code that only tests use, and generated code.

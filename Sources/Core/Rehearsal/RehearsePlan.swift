@@ -54,7 +54,7 @@ public struct RehearsePlan: Sendable {
             run: time.context)
         let events = Events()
         let engine = Engine(
-            drivers: clients.drivers(for: plan, store: store, watchesBoots: false, applications: nil),
+            drivers: clients.drivers(for: plan, guardedBy: .forRehearsal, store: store, watchesBoots: false),
             journal: journal ?? TransientJournal(state),
             run: time.context,
             limits: EngineLimits(parallelism: parallelism, plan: plan), emit: { events.add($0) })

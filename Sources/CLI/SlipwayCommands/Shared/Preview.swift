@@ -55,9 +55,9 @@ struct Preview: Sendable {
             console.say("finished: \(report.summary)")
         } else if !isApplied, !result.plan.isEmpty || result.plan.forecast != nil {
             let command = result.plan.needsRollOfAll ? "slipway rolling-update cluster \(result.plan.cluster.name) --all --yes" : next
-            let isRefused = result.plan.outages?.contains(where: \.needsConsent) == true
-            let refusal = "Slipway won't apply it until you avoid the downtime, or allow it with \(Plan.Consent.skipPodWait.rawValue)"
-            console.say("This was a preview. \(isRefused ? refusal : "To apply it, run \(command)")")
+            let flags = result.missingConsents.map(\.rawValue).joined(separator: " ")
+            let refusal = "Slipway won't apply it until you avoid those losses, or allow them with \(flags)"
+            console.say("This was a preview. \(flags.isEmpty ? "To apply it, run \(command)" : refusal)")
             if detailedExitCode { throw SilentExit.no }
         } else if result.differsFromSpec {
             try reportPendingWork(in: result.plan.cluster.name)

@@ -44,14 +44,31 @@ extension Step {
     /// The machine that a step on a machine, host, node, route or service belongs to. Services are named `MACHINE/PART`.
     public var machineName: String { String(address.name.prefix { $0 != "/" }) }
 
-    /// Whether the step terminates the pods of its machine without evicting them.
-    public var terminatesPods: Bool {
-        switch action {
-        case .cloud(.stopMachine), .cloud(.deleteMachine), .cluster(.deleteNode): true
+    public enum PodEffect: Sendable {
+        case announcesDrain, evicts, restarts, none
+        /// The step ends the pods without evicting them.
+        case terminates
+    }
+
+    /// What the step does to the pods of its machine. The switch has no default, so a new action has to state that.
+    public var podEffect: PodEffect {
+        switch action.name {
+        case .cordonNode: .announcesDrain
+        // `spreadDNS` runs after every drain, and evicts a pod only while another one is ready.
+        case .drainNode, .admitNode, .spreadDNS: .evicts
+        case .installContent: .restarts
         // A package may restart the container runtime.
-        case .machine(.upgradePackages), .machine(.rebootMachine): true
-        case .machine(.stopServices(let services)): services.contains(.kubelet)
-        default: false
+        case .stopMachine, .deleteMachine, .deleteNode, .upgradePackages, .rebootMachine: .terminates
+        case .stopServices:
+            if case .machine(.stopServices(let services)) = action, services.contains(.kubelet) { .terminates } else { .none }
+        // New binaries take effect when `installContent` or `startServices` restarts them.
+        case .stageBinaries, .installBinaries, .startServices, .startEtcd, .connect, .keepRecoveryKit, .ensureNetwork, .createMachine,
+            .startMachine, .resizeMachine, .setRoute, .deleteRoute, .deleteNetwork, .deleteVolume, .publishIssuer, .withdrawIssuers,
+            .formEtcd, .joinEtcd, .leaveEtcd, .handOverEtcd, .restoreEtcd, .waitForAPI, .applyManifests, .applyAddon, .removeAddon,
+            .taintNode, .uncordonNode, .validateNode, .ensureSecrets, .markEtcd, .useIssuer, .markDeleting, .forgetCluster:
+            .none
         }
     }
+
+    public var terminatesPods: Bool { podEffect == .terminates }
 }

@@ -44,8 +44,7 @@ public struct ClusterDriver: Driver {
 
     public init(
         api: APIConnection, machines: MachineLogin, images: ImageImport? = nil, cloud: (any Cloud)? = nil, runID: String = "run",
-        problems: @escaping @Sendable (_ machine: String) async throws -> [String] = { _ in [] },
-        blockers: @escaping DrainCheck = { _, _ in [] }
+        problems: @escaping @Sendable (_ machine: String) async throws -> [String], blockers: @escaping DrainCheck
     ) {
         self.api = api
         self.machines = machines

@@ -2,7 +2,7 @@ package import Bootstrap
 package import ClusterModel
 package import Drivers
 import PKI
-package import Planning
+import Planning
 
 /// The clients for one cluster: its secrets, SSH logins to its machines, and its API.
 package struct ClusterClients: Sendable {
@@ -68,18 +68,13 @@ package struct ClusterClients: Sendable {
     }
 
     /// Returns the drivers that apply a plan.
-    /// - Parameters:
-    ///   - seen: the observation that the plan was based on.
-    ///   - problems: returns the problems of the control plane and of one machine.
-    ///   - forget: removes the cluster from the store.
+    /// - Parameter forget: removes the cluster from the store.
     package func drivers(
-        for plan: Plan, store: String, storeID: String? = nil, runID: String = "run", backup: RestoredBackup = RestoredBackup(),
-        digests: NodeDigests = NodeDigests(), watchesBoots: Bool = true, applications: ApplicationGuard?,
-        drain: DrainOverrides = DrainOverrides(), seen: Observation? = nil,
-        problems: @escaping @Sendable (_ machine: String) async throws -> [String] = { _ in [] },
-        blockers: @escaping ClusterDriver.DrainCheck = { _, _ in [] },
+        for plan: Plan, guardedBy guards: RunGuards, store: String, storeID: String? = nil, runID: String = "run",
+        backup: RestoredBackup = RestoredBackup(), digests: NodeDigests = NodeDigests(), watchesBoots: Bool = true,
         forget: @escaping @Sendable () async throws -> Void = {}
     ) -> [Action.Kind: any Driver] {
+        let seen = guards.seen
         let (cloud, assets) = (infrastructure.cloud, infrastructure.assets)
         var machines = MachineDriver(
             login: login, assets: assets, secretsCache: secretsCache, cloud: cloud, watchesBoots: watchesBoots, digests: digests)
@@ -87,21 +82,24 @@ package struct ClusterClients: Sendable {
         machines.cloudToken = infrastructure.cloudToken
         machines.absent = AbsentMachines(for: plan, seen: seen)
         var cluster = ClusterDriver(
-            api: api, machines: login, images: machines.images, cloud: cloud, runID: runID, problems: problems, blockers: blockers)
-        (cluster.applications, cluster.overrides) = (applications, drain)
+            api: api, machines: login, images: machines.images, cloud: cloud, runID: runID, problems: guards.problems,
+            blockers: guards.blockers)
+        (cluster.applications, cluster.overrides) = (guards.applications, guards.drain)
         cluster.loadingObjects = { [objects] in try await objects.loading(into: $0) }
         cluster.cloudToken = infrastructure.cloudToken
         cluster.absent = machines.absent
         cluster.evictionOrder = EvictionOrder(for: plan, seen: seen)
         cluster.kubelets = seen.map { KubeletCheck(login: login, seen: $0) }
-        return cluster.guarding([
+        let drivers: [Action.Kind: any Driver] = [
             .cloud: CloudDriver(
                 cloud: cloud, secretsCache: secretsCache, assets: assets, store: store, storeID: storeID, machines: plan.newMachines),
             .machine: machines,
             .etcd: EtcdDriver(login: login, cloud: cloud, backup: backup),
             .cluster: cluster,
             .record: RecordDriver(cloud: cloud, secretsCache: secretsCache, forget: forget),
-        ])
+        ]
+        let stepGuards: [(any StepGuard)?] = [guards.gate, cluster.stepGuard]
+        return drivers.mapValues { GuardedDriver($0, guards: stepGuards.compactMap(\.self)) }
     }
 
     /// Runs `work` and closes the connections, even if it fails.

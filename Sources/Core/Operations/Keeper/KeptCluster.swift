@@ -298,7 +298,8 @@ final class KeptCluster: Sendable {
             let plan = try await open.plan(desired, for: repair, failedHosts: history.failedHosts ?? [])
             losing = try await open.machinesWithLosses(in: plan)
             // Checked here as well, so that a refused repair leaves no event and no machine names in the history.
-            try await open.refuseLosses(plan, accepting: CommandKind.keeper(repair.kind).commandAcceptingLosses(on: self.name))
+            let phases = Phases(run: PlanRun(command: .keeper(repair.kind), planners: []), open: open, desired: desired)
+            try await phases.enforce(PlanCheck.losses, on: plan)
             let made = repair.made
             repair.made += plan.newMachines.map(\.name).filter { !made.contains($0) }
             history.apply(repair, at: self.now)

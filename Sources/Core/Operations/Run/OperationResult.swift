@@ -10,10 +10,13 @@ public struct OperationResult: Sendable {
     public var differsFromSpec = false
     /// Whether the stored spec has changes that the command leaves to an update.
     public var leavesStoredChanges = false
+    /// The flags without which the plan would be refused. Only meaningful for a preview.
+    public var missingConsents: [Plan.Consent]
 
     public init(plan: Plan, report: RunReport?) {
         self.plan = plan
         self.report = report
         differsFromSpec = report == nil && plan.needsRoll == true
+        missingConsents = plan.outages?.contains(where: \.needsConsent) == true ? [.skipPodWait] : []
     }
 }

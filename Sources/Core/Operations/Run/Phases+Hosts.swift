@@ -10,18 +10,12 @@ extension ClusterSession {
     }
 }
 
-/// Checks new hosts and reports a changed API address, for existing clusters on the user's hosts.
+/// Reports a changed API address, for existing clusters on the user's hosts.
 extension Phases {
     private func stateOnHosts() async throws -> ClusterState? {
         guard open.cloud.provider.traits.usesExistingHosts else { return nil }
         let state = try await open.session.known()
         return state.machines.isEmpty ? nil : state
-    }
-
-    /// Checks the hosts that the plan claims, so that a preview doesn't promise what the run would refuse.
-    func checkNewHosts(of plan: Plan) async throws {
-        guard run.command.checksCloud, try await stateOnHosts() != nil else { return }
-        try await open.cloud.preflight(plan.newMachines, of: desired)
     }
 
     /// Returns the API's URL in the kubeconfigs that are exported now, or nil if the command can't change it.

@@ -20,17 +20,15 @@ extension Phases {
                     (plan, forecast) = try await phases.summary(of: plan, roll: roll.map(\.plan), predicted: later)
                 }
             }
-            if newRelease != nil || run.command == .upgrade {
-                try await open.checkRemovedAPIs(of: desired, run: run)
-                plan.notes = ["a backup is taken before the first machine gets the new release"] + (plan.notes ?? [])
-            }
+            let missing = try await review(preview: &plan, installsRelease: newRelease != nil || run.command == .upgrade)
             if !run.command.hasFixedSteps {
                 forecast.unknown += (plan.deferrals?.map(\.explanation) ?? []).filter { !forecast.unknown.contains($0) } + run.unplanned
             }
             if forecast != Forecast() { plan.forecast = forecast }
-            try await checkNewHosts(of: plan)
             show(plan)
-            return [OperationResult(plan: plan, report: nil)]
+            var result = OperationResult(plan: plan, report: nil)
+            result.missingConsents = missing
+            return [result]
         }
         return []
     }
@@ -138,7 +136,7 @@ extension Phases {
             let remaining = Set(try await expectedOutages(of: [plan], returning: stopped).filter(\.needsConsent).map(\.application))
             plan.outages?.removeAll { !remaining.contains($0.application) }
         }
-        try await open.refuseLosses(plan, accepting: run.savedPlan?.planCommand)
+        try await enforce(PlanCheck.losses, on: plan)
         return roll
     }
 

@@ -34,7 +34,7 @@ extension Phases {
             let plan = try await open.plan(desired, drain: run.drain) { Planner.deleteStaleNodes($0) }
             guard !plan.isEmpty else { return }
             open.context.say("deleting nodes whose machines are gone: \(plan.targets(of: .deleteNode).sorted().joined(separator: ", "))")
-            _ = try await open.run(open.audit(plan, permissions: []), operation: "\(run.command.name)-stale-nodes")
+            _ = try await open.run(open.reviewCleanup(plan, permissions: []), operation: "\(run.command.name)-stale-nodes")
         }
         try await open.note(.nodesUnchecked(false))
     }

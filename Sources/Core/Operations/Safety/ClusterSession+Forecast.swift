@@ -3,7 +3,7 @@ import Drivers
 import Planning
 import StateStore
 
-/// Adds the expected outages to a plan, and refuses those that the user hasn't allowed.
+/// Adds the expected outages to a plan.
 extension ClusterSession {
     /// Adds the applications that the plan takes down, and the consents that it carries.
     func addingOutages(to plan: Plan, towards desired: Cluster, seen: Observation, drain: DrainOverrides) async throws -> Plan {
@@ -62,30 +62,5 @@ extension ClusterSession {
             unread = Set(doubtful.map(\.application)).subtracting(input.needs.keys).subtracting(input.exempt).sorted()
             if unread.isEmpty { return outages }
         }
-    }
-
-    /// - Parameter accepting: the command that takes the flag, or nil for the running command.
-    /// - Throws: `.refused` if the plan takes an application down without the user's consent.
-    func refuseOutages(_ plan: Plan, accepting: String?) async throws {
-        let refused = (plan.outages ?? []).filter(\.needsConsent)
-        guard let first = refused.first(where: { $0.remedy != nil }) ?? refused.first else { return }
-        let state = try await session.known()
-        let named = refused.prefix(5).map { "\($0.application): \($0.explanation)" }
-        let remedy =
-            switch first.cause {
-            case .taint: "give the pods a toleration without tolerationSeconds, or add a pool that can take them"
-            case .label: "keep the label, or change the pods' node selector first"
-            case .limit: "move the pods, or correct the spec with slipway edit cluster \(state.name)"
-            case .noOtherNode: "uncordon or repair another node"
-            case .nowhereToGo, .singleReplica, .noRoom, .preempted, .blocked:
-                "add a node that can take the pods, or scale the application to zero"
-            }
-        let flag = ([accepting].compactMap(\.self) + [Plan.Consent.skipPodWait.rawValue]).joined(separator: " ")
-        throw SlipwayError(
-            .refused, at: first.cause == .noRoom ? nil : first.nodes.first.map { Address(.node, $0) },
-            doing: "checking that applications stay up",
-            cause: named.joined(separator: "; ") + (refused.count > named.count ? "; and \(refused.count - named.count) more" : ""),
-            hint: "\(first.remedy ?? remedy); to allow the downtime: \(flag)"
-                + (first.cause == .limit ? "" : "; to exempt only this one: \(first.application.exemption(using: state.kubectl))"))
     }
 }

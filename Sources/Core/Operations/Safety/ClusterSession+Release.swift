@@ -4,11 +4,9 @@ import StateStore
 
 /// The checks and backups that every command runs when it installs a new release of Kubernetes or etcd.
 extension ClusterSession {
-    /// Checks clients and assets and takes a backup, once per run and before the release is stored.
+    /// Checks the assets and takes a backup, before the release is stored.
     /// - Parameter plan: the plan that installs the release, or nil if it can't be created yet.
-    func prepareUpgrade(to desired: Cluster, for plan: Plan?, run: PlanRun) async throws {
-        guard await !memory.isUpgradePrepared else { return }
-        try await checkRemovedAPIs(of: desired, run: run)
+    func prepareUpgrade(to desired: Cluster, for plan: Plan?) async throws {
         if let plan { try await checkAssets(for: plan, towards: desired) }
         let backup = try await takeBackup()
         let state = try await session.known()
@@ -53,11 +51,11 @@ extension ClusterSession {
         try await note(.upgradeTarget(nil))
     }
 
-    /// - Throws: `.refused` while clients use APIs that the release has removed, unless the user accepts that.
-    func checkRemovedAPIs(of desired: Cluster, run: PlanRun) async throws {
+    /// Returns a refusal while clients use APIs that the release has removed, unless the user accepts that.
+    func removedAPIs(of desired: Cluster, run: PlanRun) async throws -> SlipwayError? {
         let state = try await session.known()
         guard !run.acceptedRisks.contains(.breakClients), state.etcd.isInitialised, let version = desired.spec.kubernetesVersion else {
-            return
+            return nil
         }
         let located = state.refreshed(by: try await lastObservation().cloud)
         let controlPlane = located.machines.values.filter { $0.role == .controlPlane && $0.address != nil }
@@ -71,8 +69,8 @@ extension ClusterSession {
                 context.say("clients of \(machine.name) were not checked for removed APIs: \(error.cause)")
             }
         }
-        guard !found.isEmpty else { return }
-        throw SlipwayError(
+        guard !found.isEmpty else { return nil }
+        return SlipwayError(
             .refused, at: Address(.cluster, state.name), doing: "planning the upgrade",
             cause: "clients use APIs that Kubernetes \(version) removed: \(found.sorted().map(\.description).joined(separator: ", "))",
             hint: "the audit log (slipway ssh) names them; update them and restart the API servers to reset their metrics, or accept the "

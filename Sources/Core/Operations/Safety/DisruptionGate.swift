@@ -5,9 +5,7 @@ import Synchronization
 
 /// Rechecks a node just before a step terminates its pods, and fails the step if the node is serving and wasn't drained. The planner may
 /// have observed the machine as hung minutes ago.
-///
-/// The gate wraps every driver and selects steps by their action, so a planner can't leave it out.
-final class DisruptionGate: Sendable {
+final class DisruptionGate: StepGuard {
     private struct Progress {
         /// For each node that this run has drained, whether it was ready at the end. A drain gives up on the pods of a dead node.
         var drained: [String: Bool] = [:]
@@ -15,36 +13,23 @@ final class DisruptionGate: Sendable {
         var down: Set<String> = []
     }
 
-    private struct GatedDriver: Driver {
-        let base: any Driver
-        let gate: DisruptionGate
-
-        func perform(_ step: Step, in context: StepContext) async throws -> StepOutcome {
-            try await gate.perform(step, by: base, in: context)
-        }
-    }
-
     private let api: APIConnection
     private let cloud: any Cloud
-    private let takesClusterDown: Bool
     private let resized: Set<String>
     private let progress = Mutex(Progress())
 
-    init(for plan: Plan, api: APIConnection, cloud: any Cloud) {
+    /// Returns nil if the plan takes the cluster down on purpose.
+    init?(for plan: Plan, api: APIConnection, cloud: any Cloud) {
+        guard !plan.takesClusterDown else { return nil }
         self.api = api
         self.cloud = cloud
-        takesClusterDown = plan.takesClusterDown
         resized = plan.isDeferred(by: .controlPlaneResize) ? plan.targets(of: .resizeMachine) : []
     }
 
-    func wrapping(_ drivers: [Action.Kind: any Driver]) -> [Action.Kind: any Driver] {
-        takesClusterDown ? drivers : drivers.mapValues { GatedDriver(base: $0, gate: self) }
-    }
-
-    private func perform(_ step: Step, by driver: any Driver, in context: StepContext) async throws -> StepOutcome {
+    func perform(_ step: Step, in context: StepContext, by next: () async throws -> StepOutcome) async throws -> StepOutcome {
         let name = step.machineName
         if step.terminatesPods { try await check(name, state: await context.state()) }
-        let outcome = try await driver.perform(step, in: context)
+        let outcome = try await next()
         if step.terminatesPods { progress.withLock { _ = $0.down.insert(name) } }
         if step.action.name == .drainNode {
             let node = try? await api.access(await context.state()).node(name)

@@ -6,21 +6,36 @@ import StateStore
 
 /// Holds every command to the baseline of an unfinished change.
 extension Phases {
-    /// Call this before a plan's first step.
-    func recordBaseline(before plan: Plan, seen: Observation) async throws {
+    /// Stores and returns the baseline that a plan is held to. Call this before its first step.
+    func recordBaseline(before plan: Plan, seen: Observation) async throws -> Baseline? {
         // A delete must work whatever has become of the notes.
-        guard ![.stop, .delete].contains(run.command) else { return }
+        guard ![.stop, .delete].contains(run.command) else { return nil }
         let own = Baseline(before: plan, towards: desired.spec, state: try await open.session.known(), seen: seen)
         let stored = try await open.notes().baseline
         let earlier = await binding(stored)
         let baseline = isBaselineWaived ? nil : earlier?.including(own) ?? own
         if baseline != stored { try await open.note(.baseline(baseline)) }
         await open.memory.hold(to: baseline)
+        return baseline
+    }
+
+    /// Waits for the applications that ran before the command, if the command is one that does.
+    func verifyApplications(after plans: [Plan], isResumed: Bool) async throws {
+        let command = run.command
+        guard command.awaitsApplications else { return await dropBaselineIfUnharmed() }
+        try await verifyBaseline()
+        let stopped = command == .start ? Set(try await open.notes().stoppedApplications ?? []) : []
+        await open.awaitUnwatchedApplications(after: plans, stopped: stopped, isResumed: isResumed)
+        try await open.verifyApplications(after: plans, stopped: stopped)
+        // Applying a spec starts a stopped cluster too.
+        let hasStarted = (command.updatesAllMachines || command == .amend) && plans.contains { !$0.targets(of: .startMachine).isEmpty }
+        if !stopped.isEmpty || hasStarted { try await open.note(.started) }
+        await warnOfRemainingHarm()
     }
 
     /// Waits until no application is below the baseline, and then drops it.
     /// - Throws: `.failed` if one stays there.
-    func verifyBaseline() async throws {
+    private func verifyBaseline() async throws {
         guard let stored = try await open.notes().baseline else { return }
         if let baseline = await binding(stored), !isBaselineWaived {
             let state = try await open.session.known()
@@ -40,7 +55,7 @@ extension Phases {
     }
 
     /// Names the applications that taking a change back hasn't cured. Going back must always work, so this fails nothing.
-    func warnOfRemainingHarm() async {
+    private func warnOfRemainingHarm() async {
         guard let baseline = await open.memory.droppedBaseline else { return }
         do {
             let cluster = try await open.clusterAccess(open.session.known())

@@ -33,7 +33,7 @@ extension Phases {
     /// Observes the cluster again, unless no step changed a machine. It doesn't plan again, because a command may leave other changes
     /// pending on purpose.
     /// - Throws: `.failed` with what is missing on each machine, or `.tryAgain` after an interrupt.
-    func verifyOutcome(of results: [OperationResult]) async throws {
+    func verifyMachines(after results: [OperationResult]) async throws {
         guard let goal else { return }
         let state = try await open.session.known()
         let steps = results.flatMap { result in result.plan.steps.filter { result.report?.outcomes[$0.id] != nil } }

@@ -62,8 +62,7 @@ public struct DeleteCluster: Sendable {
                     let ids = try await BackupStore(name, in: context.store).records(uid: identity.uid).map(\.id)
                     if !ids.isEmpty { plan.warnings.append("these backups are deleted, too: \(ids.joined(separator: ", "))") }
                 }
-                let audited = try AuditedPlan(
-                    plan, state: state, observation: Observation(cloud: seen), permissions: CommandKind.delete.permissions)
+                let reviewed = try open.reviewDeletion(plan, state: state, seen: seen)
                 preview(plan.located(on: await open.location(of: state, region: state?.place.region)))
                 guard yes, !plan.isEmpty else { return OperationResult(plan: plan, report: nil) }
                 var sent: UploadedBackups?
@@ -85,7 +84,7 @@ public struct DeleteCluster: Sendable {
                     if let state { SessionJournal(session: session, initial: state) } else {
                         TransientJournal(identity, provider: cloud.provider)
                     }
-                let report = try await open.run(audited, operation: CommandKind.delete.name, journal: journal)
+                let report = try await open.run(reviewed, operation: CommandKind.delete.name, journal: journal)
                 // Remnants of a lost state must not become part of a new cluster with the same name.
                 if stored == nil { try await open.forget() }
                 // This lists the bucket again, because the control plane could upload backups until it was deleted.
@@ -186,5 +185,30 @@ public struct DeleteCluster: Sendable {
             cause: "its state is lost, and its tags match cluster \(found.identity.uid) with "
                 + (found.machines.isEmpty ? "no machines" : found.machines.sorted().joined(separator: ", ")),
             hint: "if that is the one: \(LostCluster.deletion(of: name, on: cloud.provider, uid: found.identity.uid))")
+    }
+}
+
+extension ClusterSession {
+    /// Observes only the cloud, for a delete.
+    /// - Parameters:
+    ///   - state: nil for a cluster that was found by its tags.
+    ///   - isNamedByUID: whether the user has confirmed the cluster. Then an older copy of the store may delete it unless it is protected.
+    fileprivate func observeForDelete(_ cluster: ClusterIdentity, state: ClusterState?, isNamedByUID: Bool) async throws -> CloudObservation
+    {
+        let seen = try await cloud.observe(cluster)
+        if let state {
+            try await Admission(context).checkStore(state, seen: seen)
+            let isProtected = seen.network?.tags[Tag.deletionProtection].map { $0 != "false" } ?? false
+            do {
+                if !isNamedByUID || isProtected {
+                    try await Admission(context).checkAge(state, secrets: nil, seen: Observation(cloud: seen))
+                }
+            } catch var error as SlipwayError where error.code == .refused && !isProtected {
+                let deletion = LostCluster.deletion(of: state.name, on: .byDefault, uid: state.uid)
+                error.hint = (error.hint ?? "") + "; or, to delete the cluster and all of its current data: \(deletion)"
+                throw error
+            }
+        }
+        return seen
     }
 }

@@ -1,14 +1,12 @@
-package import ClusterModel
+import ClusterModel
 import Planning
 
-/// Passes a driver's steps through the guard for applications. It selects them by their action, so a planner can't leave the guard out.
-/// Evictions pass through it one by one, in `ClusterDriver`.
-private struct GuardedDriver: Driver {
-    let base: any Driver
+/// Passes each step through the guard for applications. Evictions pass through it one by one, in `ClusterDriver`.
+private struct ApplicationStepGuard: StepGuard {
     let cluster: ClusterDriver
     let applications: ApplicationGuard
 
-    func perform(_ step: Step, in context: StepContext) async throws -> StepOutcome {
+    func perform(_ step: Step, in context: StepContext, by next: () async throws -> StepOutcome) async throws -> StepOutcome {
         let node = step.machineName
         let points = applications.returnPoints
         switch step.podEffect {
@@ -18,7 +16,7 @@ private struct GuardedDriver: Driver {
         case .terminates where points.drained.contains(node) && applications.isUp(node):
             try await applications.checkStop(cluster.wait(on: node, context))
         case .restarts where applications.servingNodes.contains(node) && !points.drained.contains(node):
-            return try await restart(step, in: context)
+            return try await restart(step, in: context, by: next)
         case .terminates, .restarts, .evicts, .none: break
         }
         // Without a surge, the deletion makes way for the machine that the pods need.
@@ -27,7 +25,7 @@ private struct GuardedDriver: Driver {
         {
             try await applications.harmed.awaitRecovery(cluster.wait(on: node, context))
         }
-        let outcome = try await base.perform(step, in: context)
+        let outcome = try await next()
         if step.terminatesPods { applications.recordDown(node) }
         if step.action.name == .admitNode { applications.recordUp(node) }
         if case .machine(.startServices(let services)) = step.action, services.contains(.kubelet) {
@@ -44,7 +42,7 @@ private struct GuardedDriver: Driver {
         return outcome
     }
 
-    private func restart(_ step: Step, in context: StepContext) async throws -> StepOutcome {
+    private func restart(_ step: Step, in context: StepContext, by next: () async throws -> StepOutcome) async throws -> StepOutcome {
         let node = step.machineName
         var wait = try await cluster.wait(on: node, context)
         wait.outageTimeout = 30
@@ -61,7 +59,7 @@ private struct GuardedDriver: Driver {
         let outcome: StepOutcome
         do {
             defer { applications.recordRestarted(node) }
-            outcome = try await base.perform(step, in: context)
+            outcome = try await next()
         } catch {
             applications.forget(reserved, on: node, areLost: false)
             throw error
@@ -100,38 +98,13 @@ extension ApplicationWait {
 }
 
 extension ClusterDriver {
-    /// Returns the drivers with the guard around each of them.
-    package func guarding(_ drivers: [Action.Kind: any Driver]) -> [Action.Kind: any Driver] {
-        guard let applications else { return drivers }
-        return drivers.mapValues { GuardedDriver(base: $0, cluster: self, applications: applications) }
-    }
+    /// The guard for applications as a check of each step, or nil if the run has none.
+    package var stepGuard: (any StepGuard)? { applications.map { ApplicationStepGuard(cluster: self, applications: $0) } }
 
     func wait(on node: String, _ context: StepContext) async throws -> ApplicationWait {
         let state = await context.state()
         return ApplicationWait(
             node: node, state: state, cluster: try await api.access(state), context: context, kubelets: kubelets,
             drain: drainOptions(for: node, state: state))
-    }
-}
-
-extension Step {
-    fileprivate enum PodEffect { case announcesDrain, evicts, terminates, restarts, none }
-
-    /// The switch has no default, so a new action has to state what it does to the pods of its machine.
-    fileprivate var podEffect: PodEffect {
-        switch action.name {
-        case .cordonNode: .announcesDrain
-        // `spreadDNS` runs after every drain, and evicts a pod only while another one is ready.
-        case .drainNode, .admitNode, .spreadDNS: .evicts
-        case .installContent: .restarts
-        case .stopMachine, .deleteMachine, .deleteNode, .upgradePackages, .rebootMachine, .stopServices:
-            terminatesPods ? .terminates : .none
-        // New binaries take effect when `installContent` or `startServices` restarts them.
-        case .stageBinaries, .installBinaries, .startServices, .startEtcd, .connect, .keepRecoveryKit, .ensureNetwork, .createMachine,
-            .startMachine, .resizeMachine, .setRoute, .deleteRoute, .deleteNetwork, .deleteVolume, .publishIssuer, .withdrawIssuers,
-            .formEtcd, .joinEtcd, .leaveEtcd, .handOverEtcd, .restoreEtcd, .waitForAPI, .applyManifests, .applyAddon, .removeAddon,
-            .taintNode, .uncordonNode, .validateNode, .ensureSecrets, .markEtcd, .useIssuer, .markDeleting, .forgetCluster:
-            .none
-        }
     }
 }

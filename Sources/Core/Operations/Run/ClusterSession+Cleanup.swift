@@ -5,43 +5,12 @@ import PlanAudit
 import Planning
 
 extension ClusterSession {
-    /// - Parameter accepting: the command that takes the flags which allow the loss of pods, or nil for the running command.
-    /// - Throws: `.refused`, before anything is changed, if the plan would lose pods, volumes or applications without the user's consent.
-    func refuseLosses(_ plan: Plan, accepting: String?) async throws {
-        try await refuseLostData(plan, accepting: accepting)
-        try await refuseOutages(plan, accepting: accepting)
-    }
-
-    private func refuseLostData(_ plan: Plan, accepting: String?) async throws {
-        guard plan.mayEndPods else { return }
-        let seen = try await lastObservation()
-        let volumes = Planner.refusedVolumes(plan, seen: seen)
-        if let first = volumes.first {
-            throw SlipwayError(
-                .refused, at: first.nodes.first.map { Address(.node, $0) }, doing: "planning its removal",
-                cause: volumes.map { volume in
-                    "the volume of claim \(volume.namespace)/\(volume.claim) is on the disk of \(volume.nodes.joined(separator: ", "))"
-                }.joined(separator: "; "),
-                hint: "copy the data and delete the claim, or allow its loss: "
-                    + ([accepting].compactMap(\.self) + ["--delete-volumes"]).joined(separator: " "))
-        }
-        let refused =
-            Planner.refusedPods(plan, workload: seen.cluster.workload).filter { !$0.pod.belongsToJob }
-            + Planner.refusedPods(taintedBy: plan, seen: seen, drain: await memory.drain)
-        guard let first = refused.first else { return }
-        throw SlipwayError(
-            .refused, at: first.pod.node.map { Address(.node, $0) }, doing: "planning its drain",
-            cause: refused.map { "the pod \($0.pod.title): \($0.why)" }.joined(separator: "; "),
-            hint: "move them, or allow it: "
-                + ([accepting].compactMap(\.self) + Set(refused.map(\.flag)).sorted()).joined(separator: " "))
-    }
-
     /// Applies a plan. If steps fail, makes the nodes that it left marked schedulable again. With `removes`, also deletes new machines that
     /// never served.
-    func runCleaningUpOnFailure(_ audited: AuditedPlan, operation: String, removes: Bool) async throws -> RunReport {
-        let plan = audited.plan
+    func runCleaningUpOnFailure(_ reviewed: ReviewedPlan, operation: String, removes: Bool) async throws -> RunReport {
+        let plan = reviewed.plan
         do {
-            return try await run(audited, operation: operation)
+            return try await run(reviewed, operation: operation)
         } catch let failure as RunFailure {
             guard !context.interrupt.isRequested, plan.steps.contains(where: { $0.action.name == .drainNode }) else { throw failure }
             // Otherwise the machine's release would keep the spec from going back to the one that works.
@@ -55,7 +24,7 @@ extension ClusterSession {
                         time: context.run.now(), elapsed: 0, kind: .message, message: "cleaning up nodes after the failed run")
                     event.isOfStalePlan = failure.report.errors.allSatisfy(\.isStalePlan)
                     context.emit(event)
-                    _ = try await run(audit(cleanup, permissions: .removeMachines), operation: "\(operation)-give-up")
+                    _ = try await run(reviewCleanup(cleanup, permissions: .removeMachines), operation: "\(operation)-give-up")
                 }
             } catch {
                 let cause = SlipwayError(wrapping: error, doing: "cleaning up").description

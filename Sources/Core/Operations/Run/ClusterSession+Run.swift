@@ -1,0 +1,80 @@
+import ClusterModel
+import Drivers
+import Engine
+import Foundation
+import Planning
+import StateStore
+
+extension ClusterSession {
+    /// Mirrors deletion protection in a network tag, so that it survives the loss of the state.
+    private func protectTags(_ state: ClusterState, seen: CloudObservation) async throws {
+        let wanted = state.desired.spec.deletionProtection
+        guard let tags = seen.network?.tags, (tags[Tag.deletionProtection] == "true") != wanted else { return }
+        try await cloud.tagNetwork(state.identity, tags: [Tag.deletionProtection: "\(wanted)"])
+    }
+
+    /// Removes the cluster from the store. A keeper that was deleted with its machine couldn't remove its own files. Those are removed
+    /// first, because a rerun after a kill finds the cluster only by its state.
+    func forget() async throws {
+        try await KeeperFiles(session.cluster, in: context.store).removeAll()
+        try await session.remove()
+    }
+
+    /// Applies a plan and writes every event to the run's log. This is the only place that runs the engine on a real cluster.
+    /// - Parameter journal: nil to use the state store's journal.
+    func run(_ reviewed: ReviewedPlan, operation: String, journal: (any RunJournal)? = nil) async throws -> RunReport {
+        let plan = reviewed.plan
+        let journal: any RunJournal =
+            if let journal { journal } else { SessionJournal(session: session, initial: try await session.known()) }
+        try await checkAssets(for: plan)
+        context.announce(plan)
+        // From here on, machine addresses come from the state, because starting a machine in this run may change them again.
+        if let seen = reviewed.seen?.cloud {
+            for change in await journal.state().drift(in: seen) { try await journal.record(change) }
+            // Unobserved machines may belong to another account. Failing to identify the account doesn't block the run.
+            let state = await journal.state()
+            if state.account == nil, !state.hasUnseenMachines(in: seen), let account = try? await cloud.account() {
+                try await journal.record(.account(account))
+            }
+            try await protectTags(state, seen: seen)
+            // The recovery bundles are rewritten whenever the spec differs from the one that was applied last.
+            if !plan.targets(of: .keepRecoveryKit).isEmpty {
+                try await Admission(context).recordAppliedSpec(state, seen: seen, in: cloud, session: session)
+            }
+        }
+        let guards = await guards(for: reviewed, state: journal.state())
+        let runID = RunID.text(operation, at: context.run.now())
+        let log = try await session.runLog(runID)
+        let drivers = clients.drivers(
+            for: plan, guardedBy: guards, store: context.store.location, storeID: try await context.store.id(), runID: runID,
+            backup: context.backup, digests: context.digests, forget: { try await forget() })
+        let questions = context.approve.map { approve in
+            { @Sendable [questions = plan.questions] (step: Step) async -> Bool in
+                guard let question = questions[step.id] else { return true }
+                return await approve(question)
+            }
+        }
+        let engine = Engine(
+            drivers: drivers, journal: journal, run: context.run,
+            limits: EngineLimits(parallelism: context.parallelism, plan: plan),
+            interrupt: context.interrupt, approve: questions,
+            emit: { event in
+                var event = event
+                // This includes the calls made while observing and planning.
+                if event.kind == .runFinished { event.calls = cloud.calls }
+                guards.applications?.track(event)
+                log.append(event)
+                context.emit(event)
+            })
+        do {
+            let report = try await Plan.$running.withValue(plan) { try await engine.run(plan) }
+            await log.close()
+            return report
+        } catch {
+            await log.close()
+            // If a lost lock caused the interrupt, report that instead.
+            if (error as? SlipwayError)?.code == .tryAgain { try await session.ensureHeld(for: .zero) }
+            throw error
+        }
+    }
+}

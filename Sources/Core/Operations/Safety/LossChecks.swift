@@ -1,0 +1,64 @@
+import ClusterModel
+import Drivers
+import Planning
+
+/// Finds the volumes, pods and applications that a plan would lose without the user's consent.
+struct LossChecks {
+    let plan: Plan
+    let state: ClusterState
+    let seen: Observation
+    let drain: DrainOverrides
+    /// The command that takes the flags which allow the losses, or nil for the running command.
+    let accepting: String?
+
+    private func command(with consents: [Plan.Consent]) -> String {
+        ([accepting].compactMap(\.self) + consents.map(\.rawValue)).joined(separator: " ")
+    }
+
+    var volumes: Verdict? {
+        let volumes = plan.mayEndPods ? Planner.refusedVolumes(plan, seen: seen) : []
+        guard let first = volumes.first else { return nil }
+        let causes = volumes.map { "the volume of claim \($0.namespace)/\($0.claim) is on the disk of \($0.nodes.joined(separator: ", "))" }
+        let error = SlipwayError(
+            .refused, at: first.nodes.first.map { Address(.node, $0) }, doing: "planning its removal",
+            cause: causes.joined(separator: "; "),
+            hint: "copy the data and delete the claim, or allow its loss: \(command(with: [.deleteVolumes]))")
+        return .needsConsent([.deleteVolumes], error)
+    }
+
+    var pods: Verdict? {
+        guard plan.mayEndPods else { return nil }
+        let refused =
+            Planner.refusedPods(plan, workload: seen.cluster.workload).filter { !$0.pod.belongsToJob }
+            + Planner.refusedPods(taintedBy: plan, seen: seen, drain: drain)
+        guard let first = refused.first else { return nil }
+        let consents = Set(refused.map(\.flag)).sorted().compactMap(Plan.Consent.init)
+        let error = SlipwayError(
+            .refused, at: first.pod.node.map { Address(.node, $0) }, doing: "planning its drain",
+            cause: refused.map { "the pod \($0.pod.title): \($0.why)" }.joined(separator: "; "),
+            hint: "move them, or allow it: \(command(with: consents))")
+        return .needsConsent(consents, error)
+    }
+
+    var outages: Verdict? {
+        let refused = (plan.outages ?? []).filter(\.needsConsent)
+        guard let first = refused.first(where: { $0.remedy != nil }) ?? refused.first else { return nil }
+        let named = refused.prefix(5).map { "\($0.application): \($0.explanation)" }
+        let remedy =
+            switch first.cause {
+            case .taint: "give the pods a toleration without tolerationSeconds, or add a pool that can take them"
+            case .label: "keep the label, or change the pods' node selector first"
+            case .limit: "move the pods, or correct the spec with slipway edit cluster \(state.name)"
+            case .noOtherNode: "uncordon or repair another node"
+            case .nowhereToGo, .singleReplica, .noRoom, .preempted, .blocked:
+                "add a node that can take the pods, or scale the application to zero"
+            }
+        let error = SlipwayError(
+            .refused, at: first.cause == .noRoom ? nil : first.nodes.first.map { Address(.node, $0) },
+            doing: "checking that applications stay up",
+            cause: named.joined(separator: "; ") + (refused.count > named.count ? "; and \(refused.count - named.count) more" : ""),
+            hint: "\(first.remedy ?? remedy); to allow the downtime: \(command(with: [.skipPodWait]))"
+                + (first.cause == .limit ? "" : "; to exempt only this one: \(first.application.exemption(using: state.kubectl))"))
+        return .needsConsent([.skipPodWait], error)
+    }
+}

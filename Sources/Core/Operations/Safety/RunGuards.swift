@@ -1,0 +1,59 @@
+import ClusterModel
+import Drivers
+import PKI
+import Planning
+import StateStore
+
+/// The checks that the steps of one run pass through. None has a default.
+package struct RunGuards: Sendable {
+    /// The observation that the plan was based on, or nil if it needs none.
+    let seen: Observation?
+    let drain: DrainOverrides
+    let gate: DisruptionGate?
+    let applications: ApplicationGuard?
+    /// Returns the problems of the control plane and of one machine.
+    let problems: @Sendable (_ machine: String) async throws -> [String]
+    let blockers: ClusterDriver.DrainCheck
+
+    /// A rehearsal has only simulated machines, and no workloads to protect.
+    package static let forRehearsal = RunGuards(
+        seen: nil, drain: DrainOverrides(), gate: nil, applications: nil, problems: { _ in [] }, blockers: { _, _ in [] })
+}
+
+extension ClusterSession {
+    /// Returns the problems of the control plane and of one machine. Other machines may be joining or leaving.
+    /// - Parameters:
+    ///   - leaving: machines that the plan removes. It doesn't update their content.
+    ///   - broken: machines that were already broken when the plan was created.
+    func problems(_ machine: String, leaving: Set<String>, broken: Set<String>, checks: RollChecks) async throws -> [String] {
+        var state = try await session.known()
+        // Without the other workers, the cost of this check doesn't grow with the cluster.
+        state.machines = state.machines.droppingWorkers(except: machine)
+        // A successor enters the state before its turn if one with a higher ordinal is created first.
+        for other in state.machines.controlPlane where other.providerID == nil && other.name != machine { state.machines[other.name] = nil }
+        let content = try DesiredContent(
+            desired: state.desired, state: state, secretsVersion: try await secretsCache.existing()?.versionID, digests: context.digests)
+        let concerned = Set(state.machines.controlPlane.map(\.name) + [machine])
+        let entry = state.machines[machine]
+        // Damage on the control plane doesn't count against a worker.
+        let inspection = Observer.Inspection(thorough: entry?.role == .worker ? [machine] : nil)
+        let seen = try await clients.observe(state, only: concerned, inspecting: inspection)
+        let report = Validation.report(
+            desired: state.desired, state: state, observation: seen.ignoringCordonsAndBackups, content: content, now: context.run.now())
+        // Ignore the machine being replaced, whose problems may be the reason for the roll. A worker needs only the API, so one unhealthy
+        // control plane node out of three must not block its replacement.
+        let ignored = broken.intersection(leaving)
+        let counted: Set<String> = entry?.role == .worker ? [machine] : concerned.subtracting(ignored).filter { $0 != entry?.replaces }
+        let problems = report.conditions.filter { !Self.conditionsForLater.contains($0.name) }.flatMap { condition in
+            let machines = condition.name == "content" ? counted.subtracting(leaving) : counted
+            return condition.problems.filter { problem in
+                let parts = problem.address.split(separator: "/").map(String.init)
+                return parts.count > 1 && (parts[1] == state.name || machines.contains(parts[1]))
+            }
+        }
+        return (problems.isEmpty ? try await checks.problems(of: machine, state: state) : problems).map { "\($0.address): \($0.cause)" }
+    }
+
+    /// The machine count and the network's zones differ from the spec until a roll ends. Certificates, add-ons and their pods can wait.
+    private static let conditionsForLater: Set<String> = ["network", "machines", "certificates", "addons", "system-pods"]
+}
