@@ -86,7 +86,7 @@ struct ReachProbe: Sendable {
 
     /// - Parameter zone: the firewalld zone of the unreachable host, or nil if firewalld isn't running there.
     private func finding(_ way: Connection, from sources: [IPv4Address], zone: String?, pathMTU: Int?) -> HostReport.Finding {
-        let names = sources.prefix(3).map { "\($0)" }.joined(separator: ", ") + (sources.count > 3 ? " and \(sources.count - 3) more" : "")
+        let names = TerminalText.listed(sources.map { "\($0)" }, atMost: 3)
         if way.kind == "large", let tunnel {
             let measured = pathMTU.map { "; the path carries \($0)" } ?? ""
             let fitting = pathMTU.map { $0 - tunnel.overhead }.flatMap { TunnelSpec.mtuRange.contains($0) ? $0 : nil }

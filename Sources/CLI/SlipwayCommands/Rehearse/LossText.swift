@@ -17,7 +17,7 @@ struct LossText {
     var text: String {
         let single = forecast.target == LossForecast.anyTarget ? nil : forecast.scenarios.first
         var sections: [String] = single.map { details(of: $0) } ?? singlePoints
-        if !forecast.alreadyDown.isEmpty { sections.append(entry("already down: \(Self.list(forecast.alreadyDown))")) }
+        if !forecast.alreadyDown.isEmpty { sections.append(entry("already down: \(TerminalText.listed(forecast.alreadyDown, atMost: 5))")) }
         sections.append("not considered:\n" + forecast.ignored.map { entry($0, lead: "  - ") }.joined())
         let verdict = forecast.survives ? page.styled("survives", .green) : page.styled("has an outage", .red) + " after"
         let all = forecast.survives ? "any one zone or machine" : "a zone or machine above"
@@ -29,7 +29,7 @@ struct LossText {
     private func details(of scenario: LossForecast.Scenario) -> [String] {
         let etcd = scenario.etcd
         var facts = [
-            ("machines", Self.list(scenario.machines)),
+            ("machines", TerminalText.listed(scenario.machines, atMost: 5)),
             ("etcd", "\(etcd.hasQuorum ? "keeps" : "loses") its quorum, with \(etcd.remaining) of \(etcd.voters) members"),
             ("API", scenario.keepsAPIAddress ? "keeps its address" : "stops responding at its address"),
             ("pods", Self.outcomes(of: scenario.pods ?? [])), ("keeper", scenario.keeper),
@@ -75,10 +75,6 @@ struct LossText {
 
     private static func rest(of count: Int, shown: Int = limit) -> String {
         count > shown ? "and \(count - shown) more; see -o json\n" : ""
-    }
-
-    private static func list(_ names: [String]) -> String {
-        names.prefix(5).joined(separator: ", ") + (names.count > 5 ? " and \(names.count - 5) more" : "")
     }
 
     private static func outcomes(of pods: [LossForecast.Pod]) -> String {

@@ -193,7 +193,7 @@ public struct ClusterObservation: Codable, Sendable, Equatable {
         }
 
         /// The first few fields, for display.
-        public var summary: String { fields.prefix(4).joined(separator: ", ") + (fields.count > 4 ? " and \(fields.count - 4) more" : "") }
+        public var summary: String { TerminalText.listed(fields, atMost: 4) }
     }
 
     public struct DNSPlacement: Codable, Sendable, Equatable {

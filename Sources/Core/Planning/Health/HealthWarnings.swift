@@ -50,7 +50,7 @@ public struct HealthWarnings: Sendable {
     private var reboots: [Warning] {
         let names = observation.hosts.filter { $0.value.facts?.needsReboot == true }.keys.sorted()
         guard !names.isEmpty else { return [] }
-        let listed = names.prefix(3).joined(separator: ", ") + (names.count > 3 ? " and \(names.count - 3) more" : "")
+        let listed = TerminalText.listed(names, atMost: 3)
         return [
             warning(
                 "reboot", "\(listed) \(names.count == 1 ? "needs" : "need") a reboot to finish an update",
@@ -132,7 +132,7 @@ public struct HealthWarnings: Sendable {
 
     private var podRoles: [Warning] {
         guard let names = probes.api?.podsWithoutRole, let first = names.first else { return [] }
-        let listed = names.prefix(5).joined(separator: ", ") + (names.count > 5 ? " and \(names.count - 5) more" : "")
+        let listed = TerminalText.listed(names, atMost: 5)
         let pod = first.split(separator: "/").map(String.init)
         return [
             warning(

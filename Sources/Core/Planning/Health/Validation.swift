@@ -244,13 +244,10 @@ public enum Validation {
 
         /// Returns why a machine's content has another digest. It names settings without their values, which may be secret.
         private func difference(_ facts: HostFacts, of entry: MachineEntry) -> String {
-            func list(_ names: [String]) -> String {
-                names.prefix(3).joined(separator: ", ") + (names.count > 3 ? " and \(names.count - 3) more" : "")
-            }
             let (old, new) = (facts.settings ?? [:], NodeSettings(of: entry.design, in: desired.spec).summary)
             let settings = Set(old.keys).union(new.keys).filter { old[$0] != new[$0] }.sorted()
-            if !settings.isEmpty { return "it differs in \(list(settings))" }
-            if !changedFields.isEmpty { return "the spec has changed in \(list(changedFields))" }
+            if !settings.isEmpty { return "it differs in \(TerminalText.listed(settings, atMost: 3))" }
+            if !changedFields.isEmpty { return "the spec has changed in \(TerminalText.listed(changedFields, atMost: 3))" }
             if let release = facts.release, release != SlipwayVersion.text { return "it was installed by Slipway \(release)" }
             return "it missed an earlier change of the spec or the keys"
         }

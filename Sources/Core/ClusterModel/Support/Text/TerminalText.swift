@@ -95,4 +95,9 @@ public enum TerminalText {
 
     /// Returns a count with its noun: `1 error`, `2 errors`.
     public static func counted(_ count: Int, _ noun: String) -> String { "\(count) \(noun)\(count == 1 ? "" : "s")" }
+
+    /// Lists the first items and counts the rest, as in `a, b and 3 more`.
+    public static func listed(_ items: [String], atMost limit: Int) -> String {
+        items.prefix(limit).joined(separator: ", ") + (items.count > limit ? " and \(items.count - limit) more" : "")
+    }
 }

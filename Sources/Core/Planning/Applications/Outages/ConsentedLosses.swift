@@ -58,9 +58,7 @@ public struct ConsentedLosses {
     /// The volumes that go with their machines, in the plan or in the later phases that it forecasts.
     private var deletedVolumes: [BoundVolume] {
         let later = Set((plan.forecast?.disruptions ?? []).filter { $0.actions.contains(.deleteMachine) }.map(\.machine))
-        let volumes = seen.cluster.workload?.boundVolumes ?? []
-        return Planner.deletedVolumes(plan, seen: seen)
-            + volumes.filter { $0.isOfMachine && !$0.nodes.isEmpty && later.isSuperset(of: $0.nodes) }
+        return Planner.deletedVolumes(plan, seen: seen, later: later)
     }
 
     private func outages(where matters: (Outage.Cause) -> Bool) -> [Loss] {

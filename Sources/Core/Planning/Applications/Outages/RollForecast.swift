@@ -278,10 +278,10 @@ extension Planner {
     }
 
     /// Returns the volumes that the plan deletes with their machines. Omits those of already lost machines.
-    static func deletedVolumes(_ plan: Plan, seen: Observation) -> [BoundVolume] {
+    /// - Parameter later: machines that later phases of the same command delete.
+    static func deletedVolumes(_ plan: Plan, seen: Observation, later: Set<String> = []) -> [BoundVolume] {
         guard let volumes = seen.cluster.workload?.boundVolumes else { return [] }
-        let there = Set(seen.cloud.machines.filter { $0.status != .terminated }.map(\.name))
-        let going = plan.targets(of: .deleteMachine).intersection(there)
+        let going = plan.targets(of: .deleteMachine).intersection(seen.machines { $0.power != .absent }).union(later)
         return volumes.filter { $0.isOfMachine && !$0.nodes.isEmpty && going.isSuperset(of: $0.nodes) }
     }
 }

@@ -31,7 +31,5 @@ extension Fleet {
         return warnings
     }
 
-    private static func list(_ names: [String]) -> String {
-        names.sorted().prefix(5).joined(separator: ", ") + (names.count > 5 ? " and \(names.count - 5) more" : "")
-    }
+    private static func list(_ names: [String]) -> String { TerminalText.listed(names.sorted(), atMost: 5) }
 }
