@@ -80,4 +80,13 @@ import Testing
             #expect(!mentionsTests, "\(path) mentions `make test`, which belongs in docs/dev")
         }
     }
+
+    @Test func architectureIsShortAndNamesFilesThatExist() throws {
+        let content = try String(contentsOf: Self.docs.appendingPathComponent("dev/architecture.md"), encoding: .utf8)
+        let count = content.split(whereSeparator: { $0.isWhitespace }).count
+        #expect(count <= 2500)
+        let paths = content.matches(of: #/`(\w+/[\w/+]+\.swift)`/#).map { String($0.1) }
+        let missing = paths.filter { !FileManager.default.fileExists(atPath: Self.root.appendingPathComponent("Sources/Core/\($0)").path) }
+        #expect(paths.count > 10 && missing.isEmpty, "\(missing)")
+    }
 }
