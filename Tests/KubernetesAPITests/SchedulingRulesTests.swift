@@ -43,6 +43,14 @@ import Testing
         #expect(rules.ignored == ["requests for example.com/gpu", "the scheduler other", "pod affinity with a namespace selector"])
     }
 
+    @Test(arguments: [(1, "Error", true), (1, "Unknown", false), (2, "Unknown", true)])
+    func oneRestartWithTheMachineDoesNotCount(count: Int, reason: String, counts: Bool) throws {
+        let container = #"{"restartCount": \#(count), "lastState": {"terminated": {"exitCode": 255, "reason": "\#(reason)"}}}"#
+        let json = #"{"metadata": {"name": "p", "namespace": "shop"}, "status": {"containerStatuses": [\#(container)]}}"#
+        let traits = try JSONDecoder().decode(PodObject.self, from: Data(json.utf8)).observation.traits
+        #expect((traits?.hasRestarted == true) == counts)
+    }
+
     @Test func nodeReportsItsRoom() throws {
         let json = #"{"metadata": {"name": "n"}, "status": {"allocatable": {"cpu": "1900m", "memory": "1664Mi", "pods": "1k"}}}"#
         let node = try JSONDecoder().decode(NodeObject.self, from: Data(json.utf8)).observation

@@ -98,7 +98,10 @@ struct PodObject: Decodable, Sendable {
             var running: JSONValue?
             var terminated: Terminated?
         }
-        struct Terminated: Decodable, Sendable { var exitCode: Int? }
+        struct Terminated: Decodable, Sendable {
+            var exitCode: Int?
+            var reason: String?
+        }
         struct Waiting: Decodable, Sendable {
             var reason: String?
             var message: String?
@@ -108,6 +111,9 @@ struct PodObject: Decodable, Sendable {
         var state: State?
         var lastState: State?
         var restartCount: Int?
+
+        /// The runtime reports a container that ended with its machine as `Unknown`. That one restart says nothing about the container.
+        var hasRestartedByItself: Bool { restartCount ?? 0 > (lastState?.terminated?.reason == "Unknown" ? 1 : 0) }
 
         /// The last crash, if the container has just failed or is waiting to restart.
         var crash: PodObservation.Crash? {
@@ -145,7 +151,7 @@ extension PodObject {
             requests: requests)
         traits.rules = schedulingRules
         traits.readySince = readySince
-        if status?.containerStatuses?.contains(where: { $0.restartCount ?? 0 > 0 }) == true { traits.hasRestarted = true }
+        if status?.containerStatuses?.contains(where: \.hasRestartedByItself) == true { traits.hasRestarted = true }
         return traits
     }
 
