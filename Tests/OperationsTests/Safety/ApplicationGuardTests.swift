@@ -291,6 +291,19 @@ import Testing
         }
     }
 
+    @Test func podsOnSeveralNodesAreNotBlamedOnOne() async throws {
+        try await Self.two.copy { harness in
+            try await deploy(harness, on: [Harness.worker, "demo-nodes-a-2"])
+            harness.simulator.network(try await harness.uid) { network in
+                for index in network.pods.indices { network.pods[index].usesEmptyDir = true }
+            }
+            let preview = try await RollCluster(harness.context)("demo", spec: Self.spec(Self.resize), yes: false) { _ in }
+            #expect(preview.missingConsents == [.deleteEmptyDirData])
+            let error = try await expectError(.refused) { try await roll(harness, Self.spec(Self.resize)) }
+            #expect(error.address == nil, "\(error)")
+        }
+    }
+
     @Test func podsThatArriveAfterPlanningStopALowerLimit() async throws {
         try await Self.two.copy { harness in
             let uid = try await harness.uid

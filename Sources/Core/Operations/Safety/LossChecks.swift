@@ -33,8 +33,9 @@ struct LossChecks {
             + Planner.refusedPods(taintedBy: plan, seen: seen, drain: drain)
         guard let first = refused.first else { return nil }
         let consents = Set(refused.map(\.flag)).sorted().compactMap(Plan.Consent.init)
+        let node = refused.allSatisfy { $0.pod.node == first.pod.node } ? first.pod.node : nil
         let error = SlipwayError(
-            .refused, at: first.pod.node.map { Address(.node, $0) }, doing: "planning its drain",
+            .refused, at: node.map { Address(.node, $0) }, doing: node == nil ? "planning the drains" : "planning its drain",
             cause: refused.map { "the pod \($0.pod.title): \($0.why)" }.joined(separator: "; "),
             hint: "move them, or allow it: \(command(with: consents))")
         return .needsConsent(consents, error)
