@@ -8,12 +8,6 @@ public struct RetryPolicy: Sendable, Equatable {
     public var firstPause: Duration
     public var longestPause: Duration
 
-    public init(attempts: Int, firstPause: Duration, longestPause: Duration) {
-        self.attempts = attempts
-        self.firstPause = firstPause
-        self.longestPause = longestPause
-    }
-
     /// Pauses for about half a minute in total, in addition to the time the attempts take.
     public static let standard = RetryPolicy(attempts: 6, firstPause: .seconds(1), longestPause: .seconds(10))
     public static let never = RetryPolicy(attempts: 1, firstPause: .zero, longestPause: .zero)

@@ -14,16 +14,6 @@ public struct LockInfo: Codable, Sendable, Equatable {
     /// The version of Slipway.
     public var version: String
 
-    public init(id: String, operation: String, user: String, host: String, pid: Int32, since: Date, version: String) {
-        self.id = id
-        self.operation = operation
-        self.user = user
-        self.host = host
-        self.pid = pid
-        self.since = since
-        self.version = version
-    }
-
     /// Returns the lock information for this process, starting now.
     public static func current(operation: String, version: String, context: RunContext = .live) -> LockInfo {
         LockInfo(

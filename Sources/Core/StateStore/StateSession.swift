@@ -89,10 +89,4 @@ public struct KeyInfo: Sendable, Equatable {
     public var path: String
     /// True if the key was just created, and so has no backup yet.
     public var created: Bool
-
-    public init(id: String, path: String, created: Bool) {
-        self.id = id
-        self.path = path
-        self.created = created
-    }
 }

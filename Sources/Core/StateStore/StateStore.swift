@@ -81,11 +81,6 @@ public struct BrokenLock: Sendable, Equatable {
     public var holder: LockInfo
     /// How long a live holder may keep running before it notices. Nil if it is known to be dead or its lease had expired.
     public var mayActFor: Duration?
-
-    public init(holder: LockInfo, mayActFor: Duration? = nil) {
-        self.holder = holder
-        self.mayActFor = mayActFor
-    }
 }
 
 /// A state in a store's history.
@@ -93,11 +88,6 @@ public struct HistoryEntry: Sendable, Equatable {
     public var state: ClusterState
     /// The time it was written. Nil for the current state, part of which may still be in the journal.
     public var written: Date?
-
-    public init(_ state: ClusterState, written: Date?) {
-        self.state = state
-        self.written = written
-    }
 }
 
 extension StateStore {

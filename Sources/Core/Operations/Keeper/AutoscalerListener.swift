@@ -2,16 +2,10 @@ import ClusterModel
 
 /// Serves a scaler to cluster-autoscaler while it has pools. A standby keeper has none, and leaves the socket to the active one.
 struct AutoscalerListener {
-    private let cluster: String
-    private let scaler: PoolScaler
-    private let keeper: Keeper
-    private var listener: Keeper.Listener?
-
-    init(cluster: String, scaler: PoolScaler, keeper: Keeper) {
-        self.cluster = cluster
-        self.scaler = scaler
-        self.keeper = keeper
-    }
+    let cluster: String
+    let scaler: PoolScaler
+    let keeper: Keeper
+    private(set) var listener: Keeper.Listener?
 
     /// Opens or closes the socket as needed, and replaces one that was removed.
     /// - Returns: The reason that the autoscaler can't connect, or nil if it can or doesn't need to.

@@ -14,18 +14,11 @@ struct AutoscalerRelays {
     private static let retryDelay = Duration.seconds(10)
     private static let reportInterval = Duration.seconds(600)
 
-    private let cluster: String
-    private let scaler: PoolScaler
-    private let keeper: Keeper
-    private let recent: RecentObservation
-    private var tasks: [String: Task<Void, Never>] = [:]
-
-    init(cluster: String, scaler: PoolScaler, keeper: Keeper, recent: RecentObservation) {
-        self.cluster = cluster
-        self.scaler = scaler
-        self.keeper = keeper
-        self.recent = recent
-    }
+    let cluster: String
+    let scaler: PoolScaler
+    let keeper: Keeper
+    let recent: RecentObservation
+    private(set) var tasks: [String: Task<Void, Never>] = [:]
 
     /// Keeps relays open to exactly these machines.
     mutating func update(to machines: Set<String>) async {

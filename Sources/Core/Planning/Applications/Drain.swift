@@ -37,12 +37,6 @@ public struct Drain: Sendable {
         public var pod: PodObservation
         public var why: String
         public var flag: String
-
-        public init(pod: PodObservation, why: String, flag: String) {
-            self.pod = pod
-            self.why = why
-            self.flag = flag
-        }
     }
 
     /// The seconds before a blocked eviction is retried.

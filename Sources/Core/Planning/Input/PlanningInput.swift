@@ -139,14 +139,7 @@ public struct DesiredAddon: Sendable, Equatable {
     /// The digest of all of the add-on's objects.
     public var digest: String
     /// The add-ons that must be ready before this one is installed.
-    public var needs: Set<String>
+    public var needs: Set<String> = []
     /// The Kubernetes release that the add-on is rendered for, or nil for the spec's.
     public var version: KubernetesVersion?
-
-    public init(name: String, digest: String, needs: Set<String> = [], version: KubernetesVersion? = nil) {
-        self.name = name
-        self.digest = digest
-        self.needs = needs
-        self.version = version
-    }
 }

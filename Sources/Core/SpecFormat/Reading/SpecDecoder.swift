@@ -6,12 +6,7 @@ public struct ValidatedSpec: Sendable, Equatable {
     /// The cluster, with all defaults filled in.
     public var cluster: Cluster
     /// Warnings about values that are allowed but questionable.
-    public var warnings: [Diagnostic]
-
-    public init(cluster: Cluster, warnings: [Diagnostic] = []) {
-        self.cluster = cluster
-        self.warnings = warnings
-    }
+    public var warnings: [Diagnostic] = []
 }
 
 /// The text of a file, with its display name.

@@ -13,9 +13,9 @@ extension FileStateStore {
                 guard let bytes = try? files.read(path), let document = try? StateDocument(bytes), document.state.lineage == now.lineage,
                     document.state.serial < now.serial
                 else { return nil }
-                return HistoryEntry(document.state, written: files.status(path)?.modified)
+                return HistoryEntry(state: document.state, written: files.status(path)?.modified)
             }
-            return kept + [HistoryEntry(now, written: nil)]
+            return kept + [HistoryEntry(state: now, written: nil)]
         }
     }
 }

@@ -11,8 +11,8 @@ extension S3StateStore {
             guard let object, let document = try? StateDocument(object.bytes), document.state.lineage == now.lineage,
                 document.state.serial < now.serial
             else { continue }
-            kept.append(HistoryEntry(document.state, written: object.modified))
+            kept.append(HistoryEntry(state: document.state, written: object.modified))
         }
-        return kept + [HistoryEntry(now, written: nil)]
+        return kept + [HistoryEntry(state: now, written: nil)]
     }
 }
