@@ -224,13 +224,14 @@ import Testing
 
     private static func stateOnAWS() throws -> ClusterState {
         var state = try cloudState()
-        state.desired.spec.cloud = CloudSpec(
-            provider: .aws,
-            aws: AWSCloudSpec(
-                region: "eu-central-1", vpcID: "vpc-0123456789abcdef0", subnets: ["eu-central-1a": "subnet-0a1b2c3d"],
-                publicSubnets: ["eu-central-1a": "subnet-0a1b2c3e"], topology: .private,
-                natGateways: .one, bastionType: "t3.micro", image: AWSImage("ami-0123456789abcdef0"),
-                dnsName: "api.demo.example.com", hostedZone: "Z1"))
+        var aws = AWSCloudSpec(
+            region: "eu-central-1", topology: .private, bastionType: "t3.micro", image: AWSImage("ami-0123456789abcdef0"),
+            dnsName: "api.demo.example.com", hostedZone: "Z1")
+        aws.vpcID = "vpc-0123456789abcdef0"
+        aws.subnets = ["eu-central-1a": "subnet-0a1b2c3d"]
+        aws.publicSubnets = ["eu-central-1a": "subnet-0a1b2c3e"]
+        aws.natGateways = .one
+        state.desired.spec.cloud = CloudSpec(provider: .aws, aws: aws)
         state.network?.ids = ["security group nodes": "sg-0a1b2c3d"]
         state.desired.spec.pools[0].spot = true
         for name in state.machines.keys { state.machines[name]?.market = .spot }

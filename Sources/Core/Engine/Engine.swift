@@ -8,7 +8,6 @@ public struct Engine: Sendable {
     private let journal: any RunJournal
     private let run: RunContext
     private let limits: EngineLimits
-    private let retry: RetryPolicy
     private let interrupt: Interrupt
     private let approve: (@Sendable (Step) async -> Bool)?
     private let emit: @Sendable (RunEvent) -> Void
@@ -17,14 +16,13 @@ public struct Engine: Sendable {
     /// - Parameter approve: called before each step, one at a time. Returning false stops the run like an interrupt. Nil approves all.
     public init(
         drivers: [Action.Kind: any Driver], journal: any RunJournal, run: RunContext, limits: EngineLimits = .standard,
-        retry: RetryPolicy = .standard, interrupt: Interrupt = Interrupt(), approve: (@Sendable (Step) async -> Bool)? = nil,
+        interrupt: Interrupt = Interrupt(), approve: (@Sendable (Step) async -> Bool)? = nil,
         emit: @escaping @Sendable (RunEvent) -> Void
     ) {
         self.drivers = drivers
         self.journal = journal
         self.run = run
         self.limits = limits
-        self.retry = retry
         self.interrupt = interrupt
         self.approve = approve
         self.emit = emit
@@ -155,7 +153,7 @@ public struct Engine: Sendable {
                 throw error
             } catch {
                 let known = SlipwayError(wrapping: error, doing: step.action.name.rawValue)
-                guard let pause = retry.pause(after: known, attempt: attempt) else { throw known }
+                guard let pause = RetryPolicy.standard.pause(after: known, attempt: attempt) else { throw known }
                 clock.emit(.stepRetry, step: step, message: "attempt \(attempt) failed: \(known.cause)")
                 try await run.pause(pause)
                 attempt += 1

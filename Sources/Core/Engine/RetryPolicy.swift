@@ -10,7 +10,6 @@ public struct RetryPolicy: Sendable, Equatable {
 
     /// Pauses for about half a minute in total, in addition to the time the attempts take.
     public static let standard = RetryPolicy(attempts: 6, firstPause: .seconds(1), longestPause: .seconds(10))
-    public static let never = RetryPolicy(attempts: 1, firstPause: .zero, longestPause: .zero)
 
     /// Returns the pause after `attempt` attempts have failed with `error`, or nil to give up.
     public func pause(after error: SlipwayError, attempt: Int) -> Duration? {

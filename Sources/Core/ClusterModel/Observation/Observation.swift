@@ -159,14 +159,13 @@ public struct ClusterObservation: Codable, Sendable, Equatable {
 
     public init(
         api: APIHealth, controlPlane: [String: APIHealth] = [:], nodes: [NodeObservation] = [], manifestsDigest: String? = nil,
-        addons: [String: String]? = nil, lostObjects: [String: [String]]? = nil, names: APIHealth? = nil, workload: Workload? = nil
+        addons: [String: String]? = nil, names: APIHealth? = nil, workload: Workload? = nil
     ) {
         self.api = api
         self.controlPlane = controlPlane
         self.nodes = nodes
         self.manifestsDigest = manifestsDigest
         self.addons = addons
-        self.lostObjects = lostObjects
         self.names = names
         self.workload = workload
     }

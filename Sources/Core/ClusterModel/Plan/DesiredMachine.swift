@@ -19,7 +19,7 @@ public struct DesiredMachine: Codable, Sendable, Hashable {
 
     public init(
         name: String, pool: String, zone: String, role: MachineRole, ordinal: Int, instanceType: String, market: MachineMarket? = nil,
-        podCIDR: IPv4CIDR, replaces: String? = nil
+        podCIDR: IPv4CIDR
     ) {
         self.name = name
         self.pool = pool
@@ -29,7 +29,6 @@ public struct DesiredMachine: Codable, Sendable, Hashable {
         self.instanceType = instanceType
         self.market = market
         self.podCIDR = podCIDR
-        self.replaces = replaces
     }
 }
 

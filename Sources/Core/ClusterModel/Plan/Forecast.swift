@@ -1,14 +1,11 @@
 /// The later phases of a command, which the plan in its preview doesn't cover.
 public struct Forecast: Codable, Sendable, Equatable {
     /// Machines that later plans of the same command disrupt.
-    public var disruptions: [Disruption]
+    public var disruptions: [Disruption] = []
     /// Later work that can't be planned yet, each with the reason.
-    public var unknown: [String]
+    public var unknown: [String] = []
 
-    public init(disruptions: [Disruption] = [], unknown: [String] = []) {
-        self.disruptions = disruptions
-        self.unknown = unknown
-    }
+    public init() {}
 }
 
 /// A machine that a plan takes out of service.

@@ -138,9 +138,8 @@ public struct APIEndpoint: Sendable {
     /// PEM of the client's private key.
     public var key: Secret
 
-    public init(url: String, connectsTo: IPv4Address? = nil, authority: String, certificate: String, key: Secret) {
+    public init(url: String, authority: String, certificate: String, key: Secret) {
         self.url = url
-        self.connectsTo = connectsTo
         self.authority = authority
         self.certificate = certificate
         self.key = key

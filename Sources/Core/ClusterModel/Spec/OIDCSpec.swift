@@ -7,7 +7,7 @@ public struct OIDCSpec: Codable, Sendable, Hashable {
     /// The claim that holds the user's name.
     public var usernameClaim: String
     /// The claim that holds the user's groups.
-    public var groupsClaim: String
+    public var groupsClaim: String = "groups"
     /// The scopes that kubectl requests in addition to the user's identity.
     public var scopes: [String]
     /// The issuer's certificate authority, as PEM. Defaults to the authorities that the machines trust.
@@ -17,13 +17,11 @@ public struct OIDCSpec: Codable, Sendable, Hashable {
     public static let prefix = "oidc:"
 
     public init(
-        issuer: String, clientID: String, usernameClaim: String = "email", groupsClaim: String = "groups", scopes: [String] = ["email"],
-        certificateAuthority: String? = nil
+        issuer: String, clientID: String, usernameClaim: String = "email", scopes: [String] = ["email"], certificateAuthority: String? = nil
     ) {
         self.issuer = issuer
         self.clientID = clientID
         self.usernameClaim = usernameClaim
-        self.groupsClaim = groupsClaim
         self.scopes = scopes
         self.certificateAuthority = certificateAuthority
     }

@@ -17,12 +17,11 @@ public struct DrainOptions: Codable, Sendable, Equatable {
 
     public init(
         timeout: Seconds = UpdateSpec().drainTimeout, deletesEmptyDirData: Bool = false, deletesUnmanagedPods: Bool = false,
-        deletesVolumes: Bool? = nil, awaitsPods: Bool? = nil
+        deletesVolumes: Bool? = nil
     ) {
         self.timeout = timeout
         self.deletesEmptyDirData = deletesEmptyDirData
         self.deletesUnmanagedPods = deletesUnmanagedPods
         self.deletesVolumes = deletesVolumes
-        self.awaitsPods = awaitsPods
     }
 }

@@ -70,7 +70,7 @@ extension ClusterDriver {
         _ name: String, _ options: DrainOptions, state: ClusterState, cluster: any ClusterAccess, context: StepContext
     ) async throws -> StepOutcome {
         do {
-            if options.deletesVolumes != true { try await refuseVolumes(on: name, state: state, cluster: cluster) }
+            if options.deletesVolumes != true { try await refuseVolumes(on: name, cluster: cluster) }
             let wait = ApplicationWait(node: name, state: state, cluster: cluster, context: context, kubelets: kubelets)
             try await waitUntilPodsCanMove(from: wait, options)
             // A control plane node waits later, when it is removed from the API endpoint.
@@ -113,7 +113,7 @@ extension ClusterDriver {
     }
 
     /// Throws if the node has local volumes. One may have been created since planning.
-    private func refuseVolumes(on name: String, state: ClusterState, cluster: any ClusterAccess) async throws {
+    private func refuseVolumes(on name: String, cluster: any ClusterAccess) async throws {
         let volumes = try await cluster.volumes(onlyFor: name) { $0.isOfMachine }
         guard !volumes.isEmpty else { return }
         throw SlipwayError(

@@ -14,7 +14,7 @@ extension ClusterDriver {
     func evict(
         from wait: ApplicationWait, _ options: DrainOptions, where isEvicted: @Sendable (PodObservation) -> Bool = { _ in true }
     ) async throws -> Bool {
-        let (name, state, cluster, context) = (wait.node, wait.state, wait.cluster, wait.context)
+        let (name, cluster, context) = (wait.node, wait.cluster, wait.context)
         let lines = ProgressOnChange(context.progress)
         let start = context.run.now()
         var drain = Drain(options: options, start: start)
@@ -78,7 +78,7 @@ extension ClusterDriver {
                     }
                     for pod in pods { applications?.recordEnded(pod, on: name) }
                 case .forceDelete(let stuck): try await forceDelete(stuck, cluster: cluster, context: context)
-                case .giveUp(let left): throw try await timeoutError(left, options: options, state: state, cluster: cluster)
+                case .giveUp(let left): throw try await timeoutError(left, options: options, cluster: cluster)
                 case .stop(let pod, let reason):
                     throw SlipwayError(
                         .refused, doing: "draining the node", cause: "the pod \(pod.title) can never be evicted: \(reason)",
@@ -157,9 +157,7 @@ extension ClusterDriver {
         return orphans
     }
 
-    private func timeoutError(
-        _ left: [Drain.Blocked], options: DrainOptions, state: ClusterState, cluster: any ClusterAccess
-    ) async throws -> SlipwayError {
+    private func timeoutError(_ left: [Drain.Blocked], options: DrainOptions, cluster: any ClusterAccess) async throws -> SlipwayError {
         let budgets = try await cluster.disruptionBudgets()
         let parts = left.map { blocked -> String in
             let covering = budgets.filter { $0.covers(blocked.pod) }.map { "\($0.namespace)/\($0.name)" }

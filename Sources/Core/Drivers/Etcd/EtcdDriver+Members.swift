@@ -100,7 +100,7 @@ extension EtcdDriver {
             return .unchanged
         }
         if !own.isLearner { try await refuseLossOfQuorum(leaving: own, of: listed, state: state) }
-        await moveLeadership(off: name, own, to: listed.first { $0.name == voter }, state: state, context: context)
+        await moveLeadership(off: name, to: listed.first { $0.name == voter }, state: state, context: context)
         try await remove(own, on: voter, state: state, context: context)
         await wipe(name, state: state)
         return .changed
@@ -141,14 +141,12 @@ extension EtcdDriver {
         try await require(
             EtcdQuorum(voters: isPair ? 1 : voters.count), among: voters.filter { $0.id != own.id },
             doing: "stopping \(name)'s etcd for a while", state: state)
-        await moveLeadership(off: name, own, to: voters.first { $0.name == voter }, state: state, context: context)
+        await moveLeadership(off: name, to: voters.first { $0.name == voter }, state: state, context: context)
         return .changed
     }
 
     /// Transfers leadership to avoid an election. On failure, the other members simply hold one.
-    private func moveLeadership(
-        off name: String, _ own: EtcdFacts.Member, to next: EtcdFacts.Member?, state: ClusterState, context: StepContext
-    ) async {
+    private func moveLeadership(off name: String, to next: EtcdFacts.Member?, state: ClusterState, context: StepContext) async {
         guard let next, let endpoint = try? await login.endpoint(name, state: state) else { return }
         let result = try? await login.hosts.run(Etcdctl.moveLeader(to: next.id), on: endpoint, timeout: .seconds(20))
         if result?.exitStatus == 0 { context.progress("leadership moved to \(next.name)") }

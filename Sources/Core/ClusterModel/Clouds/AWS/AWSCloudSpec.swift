@@ -5,7 +5,7 @@ public struct AWSCloudSpec: Codable, Sendable, Equatable {
     /// The id of an existing VPC to create the cluster's subnets in. Slipway never deletes it. If nil, Slipway creates a VPC.
     public var vpcID: String?
     /// The range of the new VPC, or the part of an existing VPC that the cluster's subnets are allocated from.
-    public var vpcCIDR: IPv4CIDR
+    public var vpcCIDR: IPv4CIDR = SpecDefaults.vpcCIDR
     /// Ids of existing subnets for machines, by zone. Slipway never deletes them. If nil, Slipway creates subnets.
     public var subnets: [String: String]?
     /// Ids of existing public subnets, by zone, for the bastion and the internet-facing load balancer of a private cluster.
@@ -57,19 +57,12 @@ public struct AWSCloudSpec: Codable, Sendable, Equatable {
     public static let defaultPodMTU = 1500
 
     public init(
-        region: String, vpcID: String? = nil, vpcCIDR: IPv4CIDR = SpecDefaults.vpcCIDR, subnets: [String: String]? = nil,
-        publicSubnets: [String: String]? = nil, topology: AWSTopology? = nil, natGateways: AWSNATGateways? = nil,
-        bastionType: String? = nil, image: AWSImage? = nil,
+        region: String, topology: AWSTopology? = nil, bastionType: String? = nil, image: AWSImage? = nil,
         volumeSize: Int = SpecDefaults.volumeSize, apiExposure: AWSAPIExposure = SpecDefaults.apiExposure, dnsName: String? = nil,
         hostedZone: String? = nil
     ) {
         self.region = region
-        self.vpcID = vpcID
-        self.vpcCIDR = vpcCIDR
-        self.subnets = subnets
-        self.publicSubnets = publicSubnets
         self.topology = topology
-        self.natGateways = natGateways
         self.bastionType = bastionType
         self.image = image
         self.volumeSize = volumeSize

@@ -73,10 +73,9 @@ public struct UserLogin: Sendable, Equatable {
     /// If nil, scripts run as the login user.
     public var sudo: Sudo?
 
-    public init(agent: String? = nil, namedIdentity: String? = nil, sudo: Sudo? = nil) {
+    public init(agent: String? = nil, namedIdentity: String? = nil) {
         self.agent = agent
         self.namedIdentity = namedIdentity
-        self.sudo = sudo
     }
 }
 
