@@ -124,7 +124,7 @@ import Testing
         var state = try Sample.state()
         for (number, name) in state.machines.keys.sorted().enumerated() {
             state.machines[name]?.version = KubernetesVersion(major: 1, minor: 35, patch: 6)
-            state.machines[name]?.replaces = "demo-nodes-a-\(number)"
+            state.machines[name]?.design.replaces = "demo-nodes-a-\(number)"
         }
         state.apply(.rolling(["nodes": 3]))
         let document = try Self.fixture("v1/state-upgrade.json") { try StateDocument(state).bytes() }
@@ -234,7 +234,7 @@ import Testing
         state.desired.spec.cloud = CloudSpec(provider: .aws, aws: aws)
         state.network?.ids = ["security group nodes": "sg-0a1b2c3d"]
         state.desired.spec.pools[0].spot = true
-        for name in state.machines.keys { state.machines[name]?.market = .spot }
+        for name in state.machines.keys { state.machines[name]?.design.market = .spot }
         state.account = "AWS account 123456789012"
         return state
     }
@@ -524,7 +524,7 @@ import Testing
             package: "/a.deb", sha256: String(repeating: "a", count: 64), store: "s3://all", kmsKey: "key")
         for name in newer.machines.keys {
             newer.machines[name]?.version = Fixtures.version
-            newer.machines[name]?.replaces = "another"
+            newer.machines[name]?.design.replaces = "another"
             newer.machines[name]?.isUpgrading = true
         }
         newer.desired.spec.allowUntestedVersion = true

@@ -34,42 +34,18 @@ public struct MachineEntry: Sendable, Equatable {
 
 // These are written out because dynamic member lookup resolves a key path at run time, on every access.
 extension MachineEntry {
-    public var name: String {
-        get { design.name }
-        set { design.name = newValue }
-    }
-    public var pool: String {
-        get { design.pool }
-        set { design.pool = newValue }
-    }
-    public var zone: String {
-        get { design.zone }
-        set { design.zone = newValue }
-    }
-    public var role: MachineRole {
-        get { design.role }
-        set { design.role = newValue }
-    }
-    public var ordinal: Int {
-        get { design.ordinal }
-        set { design.ordinal = newValue }
-    }
+    public var name: String { design.name }
+    public var pool: String { design.pool }
+    public var zone: String { design.zone }
+    public var role: MachineRole { design.role }
+    public var ordinal: Int { design.ordinal }
     public var instanceType: String {
         get { design.instanceType }
         set { design.instanceType = newValue }
     }
-    public var market: MachineMarket? {
-        get { design.market }
-        set { design.market = newValue }
-    }
-    public var podCIDR: IPv4CIDR {
-        get { design.podCIDR }
-        set { design.podCIDR = newValue }
-    }
-    public var replaces: String? {
-        get { design.replaces }
-        set { design.replaces = newValue }
-    }
+    public var market: MachineMarket? { design.market }
+    public var podCIDR: IPv4CIDR { design.podCIDR }
+    public var replaces: String? { design.replaces }
     public var version: KubernetesVersion? {
         get { design.version }
         set { design.version = newValue }
