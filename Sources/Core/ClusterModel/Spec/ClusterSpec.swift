@@ -286,11 +286,13 @@ public struct ControlPlaneUpdateSpec: Codable, Sendable, Equatable {
 }
 
 /// How a machine that differs from its pool's spec is updated.
-public enum UpdateStrategy: String, Codable, Sendable, CaseIterable {
+public enum UpdateStrategy: String, HasStoredDefault, CaseIterable {
     /// The machine is replaced with a new one.
     case replace
     /// The machine is drained, stopped, changed and started again.
     case inPlace
+
+    public static let storedDefault = UpdateStrategy.replace
 }
 
 public struct PoolSpec: Codable, Sendable, Equatable {
@@ -306,7 +308,7 @@ public struct PoolSpec: Codable, Sendable, Equatable {
     public var labels: [String: String]
     public var taints: [Taint]
     /// Whether the pool uses spot capacity, which the cloud can reclaim (`MachineMarket.spot`).
-    public var spot: Bool
+    @OmittedIfDefault public var spot: Bool
     /// Fallback types that a spot pool tries in order when the cloud has no capacity for `instanceType`.
     public var otherInstanceTypes: [String]?
     /// Whether a spot pool gets on-demand machines when none of its zones has spot capacity. Off by default.
@@ -328,6 +330,14 @@ public struct PoolSpec: Codable, Sendable, Equatable {
     public var volumeThroughput: Int?
     public var metadataHopLimit: Int?
     public var tags: [String: String]?
+
+    private enum CodingKeys: String, CodingKey {
+        case name, zones, count
+        case minimum = "min"
+        case maximum = "max"
+        case instanceType, otherInstanceTypes, onDemandFallback, labels, taints, spot, update, hosts, kubelet, files, setupScript, runtimes
+        case image, volumeSize, volumeIOPS, volumeThroughput, metadataHopLimit, repair, tags
+    }
 
     public init(
         name: String, zones: [String], count: Int, instanceType: String, labels: [String: String] = [:], taints: [Taint] = [],
@@ -392,7 +402,7 @@ public struct UpdateSpec: Codable, Sendable, Equatable {
     public var maxUnavailable: CountOrPercent
     /// How long a drain may take.
     public var drainTimeout: Seconds
-    public var strategy: UpdateStrategy
+    @OmittedIfDefault public var strategy: UpdateStrategy
 
     public init(
         maxSurge: CountOrPercent = .count(1), maxUnavailable: CountOrPercent = .count(0), drainTimeout: Seconds = Seconds(900),
@@ -403,25 +413,6 @@ public struct UpdateSpec: Codable, Sendable, Equatable {
         self.drainTimeout = drainTimeout
         self.strategy = strategy
     }
-
-    /// Older states have no strategy, and the default is still omitted when encoding.
-    public init(from decoder: any Decoder) throws {
-        let fields = try decoder.container(keyedBy: CodingKeys.self)
-        maxSurge = try fields.decode(CountOrPercent.self, forKey: .maxSurge)
-        maxUnavailable = try fields.decode(CountOrPercent.self, forKey: .maxUnavailable)
-        drainTimeout = try fields.decode(Seconds.self, forKey: .drainTimeout)
-        strategy = try fields.decodeIfPresent(UpdateStrategy.self, forKey: .strategy) ?? .replace
-    }
-
-    public func encode(to encoder: any Encoder) throws {
-        var fields = encoder.container(keyedBy: CodingKeys.self)
-        try fields.encode(maxSurge, forKey: .maxSurge)
-        try fields.encode(maxUnavailable, forKey: .maxUnavailable)
-        try fields.encode(drainTimeout, forKey: .drainTimeout)
-        if strategy != .replace { try fields.encode(strategy, forKey: .strategy) }
-    }
-
-    private enum CodingKeys: CodingKey { case maxSurge, maxUnavailable, drainTimeout, strategy }
 }
 
 /// The provider of the pod network.
