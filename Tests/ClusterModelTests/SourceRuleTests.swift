@@ -46,7 +46,7 @@ import Testing
 
     /// `poll` returns nil after its timeout. A wait that may go on uses `pollThenContinue`.
     @Test func noTimeoutIsDiscarded() throws {
-        #expect(try Self.lines(matching: #"_ = try\?? await [a-z.]*poll\("#).map { "\($0.file): \($0.text)" } == [])
+        #expect(try Self.lines(matching: #"_ = try\?? await [a-z.]*poll(UntilDone)?\("#).map { "\($0.file): \($0.text)" } == [])
     }
 
     /// The runtime can crash on such a task. See `withChildTasks`.

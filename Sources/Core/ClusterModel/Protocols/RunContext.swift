@@ -54,11 +54,9 @@ public struct RunContext: Sendable {
     /// Polls like `poll`, for a wait whose timeout is no reason to stop.
     /// - Parameter onTimeout: tells the user what didn't happen.
     public func pollThenContinue(
-        every interval: Duration, for timeout: Duration, onTimeout: () -> Void,
-        onTransientError: @escaping @Sendable (SlipwayError) async throws -> Void = { _ in },
-        _ condition: @Sendable () async throws -> Bool?
+        every interval: Duration, for timeout: Duration, onTimeout: () -> Void, _ condition: @Sendable () async throws -> Bool?
     ) async throws {
-        if try await poll(every: interval, for: timeout, onTransientError: onTransientError, condition) == nil { onTimeout() }
+        if try await poll(every: interval, for: timeout, onTransientError: { _ in }, condition) == nil { onTimeout() }
     }
 
     private func poll<Value: Sendable>(

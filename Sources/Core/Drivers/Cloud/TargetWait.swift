@@ -20,23 +20,17 @@ struct TargetWait {
         async throws
     {
         guard let balancers else { return }
-        let lines = ProgressOnChange(context.progress)
-        try await context.run.pollThenContinue(
-            every: Self.interval, for: Self.arrival, onTimeout: { context.warn("load balancers route to no new machine yet: continuing") },
-            onTransientError: { lines.report($0.cause) }
-        ) {
-            () -> Bool? in
+        let areServing = try await context.pollUntilDone(every: Self.interval, for: Self.arrival) {
             let targets = try await balancers.targets(state.identity)
-            guard let own = targets[machine] else { return true }
+            guard let own = targets[machine] else { return nil }
             var new = targets.filter { $0.key != machine && $0.value == .initial }.keys.sorted()
             if new.isEmpty, own == .registered {
                 let peers = await peers()
                 if !peers.contains(where: { targets[$0] == .registered }) { new = peers }
             }
-            guard !new.isEmpty else { return true }
-            lines.report("waiting until load balancers route to \(new.joined(separator: ", "))")
-            return nil
+            return new.isEmpty ? nil : "waiting until load balancers route to \(new.joined(separator: ", "))"
         }
+        if !areServing { context.warn("load balancers route to no new machine yet: continuing") }
     }
 
     /// Waits for deregistration to begin before a worker's pods are evicted. A Service with local traffic policy drops requests on a node
@@ -44,27 +38,19 @@ struct TargetWait {
     func untilDraining(_ machine: String, state: ClusterState, context: StepContext) async throws {
         guard let balancers else { return }
         let lines = ProgressOnChange(context.progress)
-        let isDraining = try await context.run.poll(every: Self.interval, for: Self.removal, onTransientError: { lines.report($0.cause) }) {
-            () -> Bool? in
-            guard let target = try await balancers.targets(state.identity)[machine], target != .draining else { return true }
-            lines.report("waiting until it is taken out of its load balancers")
-            return nil
+        let isDraining = try await context.pollUntilDone(every: Self.interval, for: Self.removal, lines: lines) {
+            guard let target = try await balancers.targets(state.identity)[machine], target != .draining else { return nil }
+            return "waiting until it is taken out of its load balancers"
         }
-        if isDraining == nil { lines.report("nothing deregisters it from its load balancers: continuing") }
+        if !isDraining { lines.report("nothing deregisters it from its load balancers: continuing") }
     }
 
     /// Waits for deregistration to finish. A draining target still gets new connections for minutes, and existing ones continue.
     func untilDeregistered(_ machine: String, state: ClusterState, context: StepContext) async throws {
         guard let balancers else { return }
-        let lines = ProgressOnChange(context.progress)
-        try await context.run.pollThenContinue(
-            every: Self.interval, for: Self.departure, onTimeout: { context.warn("load balancers still list \(machine): continuing") },
-            onTransientError: { lines.report($0.cause) }
-        ) {
-            () -> Bool? in
-            guard try await balancers.targets(state.identity)[machine] == .draining else { return true }
-            lines.report("waiting until load balancers have deregistered it")
-            return nil
+        let isGone = try await context.pollUntilDone(every: Self.interval, for: Self.departure) {
+            try await balancers.targets(state.identity)[machine] == .draining ? "waiting until load balancers have deregistered it" : nil
         }
+        if !isGone { context.warn("load balancers still list \(machine): continuing") }
     }
 }

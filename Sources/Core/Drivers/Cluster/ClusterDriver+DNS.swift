@@ -9,9 +9,7 @@ extension ClusterDriver {
     func spreadDNS(state: ClusterState, cluster: any ClusterAccess, context: StepContext) async throws -> StepOutcome {
         let lines = ProgressOnChange(context.progress)
         // The number of pods before the eviction, or zero if there is nothing to do.
-        let count = try await context.run.poll(
-            every: .milliseconds(500), for: Self.dnsSettleTimeout, acts: true, onTransientError: { lines.report($0.cause) }
-        ) { () async throws -> Int? in
+        let count = try await context.poll(every: .milliseconds(500), for: Self.dnsSettleTimeout, acts: true, lines: lines) { _ -> Int? in
             let dns = try await DNSPods(in: cluster)
             guard dns.pods.count > 1, dns.nodes.count < 2 else { return 0 }
             guard dns.areReady else {
@@ -31,9 +29,7 @@ extension ClusterDriver {
         }
         // Pods that share a node still work, so this doesn't fail a command that has done everything else. `validate` reports them.
         guard let count, count > 0 else { return .unchanged }
-        let moved = try await context.run.poll(
-            every: .milliseconds(500), for: Self.dnsStartTimeout, onTransientError: { lines.report($0.cause) }
-        ) { () async throws -> DNSPods? in
+        let moved = try await context.poll(every: .milliseconds(500), for: Self.dnsStartTimeout, lines: lines) { _ -> DNSPods? in
             let dns = try await DNSPods(in: cluster)
             return dns.pods.count(where: \.isReady) >= count ? dns : nil
         }

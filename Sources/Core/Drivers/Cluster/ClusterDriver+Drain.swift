@@ -46,16 +46,12 @@ extension ClusterDriver {
     private func checkAvailability(
         of pool: String, least: Int, without name: String, state: ClusterState, cluster: any ClusterAccess, context: StepContext
     ) async throws {
-        let lines = ProgressOnChange(context.progress)
-        let enough = try await context.run.poll(
-            every: .seconds(1), for: Self.availabilityTimeout, onTransientError: { lines.report($0.cause) }
-        ) { () -> Bool? in
+        let hasEnough = try await context.pollUntilDone(every: .seconds(1), for: Self.availabilityTimeout) {
             try await watch.refresh(from: cluster, state: state)
-            guard let ready = await watch.availableNodes(in: pool, besides: name), ready < least else { return true }
-            lines.report("waiting: \(ready) other nodes of pool \(pool) are ready, \(least) required")
-            return nil
+            guard let ready = await watch.availableNodes(in: pool, besides: name), ready < least else { return nil }
+            return "waiting: \(ready) other nodes of pool \(pool) are ready, \(least) required"
         }
-        guard enough == nil else { return }
+        guard !hasEnough else { return }
         let down = await watch.unavailable(among: state.machines.values.filter { $0.pool == pool }.map(\.name).sorted())
         let named = down.isEmpty ? "them" : down.prefix(5).joined(separator: ", ") + (down.count > 5 ? " and others" : "")
         throw SlipwayError(

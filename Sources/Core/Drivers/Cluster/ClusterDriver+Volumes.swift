@@ -11,18 +11,13 @@ extension ClusterDriver {
         let all = try await cluster.get(path: Self.attachments)?["items"]?.elements ?? []
         let own = all.filter { $0["spec"]?["nodeName"]?.text == node }.compactMap { $0["metadata"]?["name"]?.text }
         guard !own.isEmpty else { return }
-        let lines = ProgressOnChange(context.progress)
-        try await context.run.pollThenContinue(
-            every: .seconds(2), for: Self.detachment, onTimeout: { context.warn("volumes are still attached to \(node): continuing") },
-            onTransientError: { lines.report($0.cause) }
-        ) {
-            () async throws -> Bool? in
-            guard try await find(node, cluster)?.isReady == true else { return true }
+        let areDetached = try await context.pollUntilDone(every: .seconds(2), for: Self.detachment) {
+            guard try await find(node, cluster)?.isReady == true else { return nil }
             for name in own where try await cluster.get(path: "\(Self.attachments)/\(name)") != nil {
-                lines.report("waiting for volumes to detach")
-                return nil
+                return "waiting for volumes to detach"
             }
-            return true
+            return nil
         }
+        if !areDetached { context.warn("volumes are still attached to \(node): continuing") }
     }
 }

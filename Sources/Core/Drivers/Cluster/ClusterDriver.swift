@@ -233,9 +233,7 @@ public struct ClusterDriver: Driver {
         _ name: String, cluster: any ClusterAccess, context: StepContext, _ patch: @Sendable (NodeObservation) -> JSONValue?
     ) async throws {
         let lines = ProgressOnChange(context.progress)
-        let done = try await context.run.poll(
-            every: .milliseconds(200), for: .seconds(30), acts: true, onTransientError: { lines.report($0.cause) }
-        ) {
+        let done = try await context.poll(every: .milliseconds(200), for: .seconds(30), acts: true, lines: lines) { _ -> Bool? in
             guard let node = try await find(name, cluster), let patch = patch(node) else { return true }
             try await cluster.patchNode(name, patch)
             return true
@@ -265,9 +263,7 @@ public struct ClusterDriver: Driver {
         for timeout: Duration, _ what: String, _ name: String, cluster: any ClusterAccess, context: StepContext,
         until condition: @Sendable (NodeObservation) -> Bool
     ) async throws -> NodeObservation? {
-        let lines = ProgressOnChange(context.progress)
-        return try await context.run.poll(every: .milliseconds(500), for: timeout, onTransientError: { lines.report($0.cause) }) {
-            () async throws -> NodeObservation? in
+        try await context.poll(every: .milliseconds(500), for: timeout) { lines -> NodeObservation? in
             guard let node = try await find(name, cluster) else {
                 lines.report("waiting for the node to register")
                 return nil

@@ -202,9 +202,7 @@ extension EtcdDriver {
     ) async throws {
         let lines = ProgressOnChange(context.progress)
         let endpoint = try await login.endpoint(voter, state: state)
-        let done = try await context.run.poll(
-            every: .milliseconds(500), for: Self.timeout, acts: true, onTransientError: { lines.report($0.cause) }
-        ) { () async throws -> Bool? in
+        let done = try await context.poll(every: .milliseconds(500), for: Self.timeout, acts: true, lines: lines) { _ -> Bool? in
             let result = try await login.hosts.run(script, on: endpoint, timeout: .seconds(30))
             if result.exitStatus == 0 { return true }
             // The change may have succeeded despite the error.
@@ -230,10 +228,7 @@ extension EtcdDriver {
     private func wait(
         _ what: String, _ name: String, state: ClusterState, context: StepContext, until condition: @Sendable () async throws -> Bool
     ) async throws {
-        let lines = ProgressOnChange(context.progress)
-        let done = try await context.run.poll(
-            every: .milliseconds(200), for: Self.timeout, onTransientError: { lines.report($0.cause) }
-        ) { try await condition() ? true : nil }
+        let done = try await context.poll(every: .milliseconds(200), for: Self.timeout) { _ in try await condition() ? true : nil }
         guard done == nil else { return }
         throw SlipwayError(
             .failed, doing: "joining etcd", cause: "the member was not \(what) within \(Self.timeout)",

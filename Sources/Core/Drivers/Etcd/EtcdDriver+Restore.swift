@@ -106,10 +106,9 @@ extension EtcdDriver {
     private func start(on target: String, state: ClusterState, context: StepContext) async throws {
         context.progress("starting etcd on \(target)")
         try await login.run(ServiceStart.startScript([.etcd]), on: target, state: state, doing: "starting etcd")
-        let lines = ProgressOnChange(context.progress)
-        let healthy = try await context.run.poll(
-            every: .milliseconds(200), for: ServiceStart.timeout, onTransientError: { lines.report($0.cause) }
-        ) { try await allHealthy([target], state: state) ? true : nil }
+        let healthy = try await context.poll(every: .milliseconds(200), for: ServiceStart.timeout) { _ in
+            try await allHealthy([target], state: state) ? true : nil
+        }
         guard healthy == nil else { return }
         throw SlipwayError(
             .failed, doing: "restoring etcd", cause: "etcd was not healthy within \(ServiceStart.timeout)",

@@ -59,10 +59,7 @@ public struct EtcdDriver: Driver {
     /// may return stale values. An initialised tag is final, so it fails immediately.
     private func checkMark(_ expected: EtcdMark, state: ClusterState, context: StepContext) async throws {
         guard state.etcd == expected else { throw refusal(state.etcd, tag: try await tag(of: state)) }
-        let lines = ProgressOnChange(context.progress)
-        let seen = try await context.run.poll(
-            every: .milliseconds(500), for: Self.tagTimeout, onTransientError: { lines.report($0.cause) }
-        ) { () -> EtcdMark? in
+        let seen = try await context.poll(every: .milliseconds(500), for: Self.tagTimeout) { lines -> EtcdMark? in
             let tag = try await tag(of: state)
             if tag == expected { return tag }
             if case .initialised = tag { return tag }
@@ -90,11 +87,8 @@ public struct EtcdDriver: Driver {
         let archive = try archive(of: EtcdFormation.environment(token: token, members: members))
         context.progress("starting \(names.count) member\(names.count == 1 ? "" : "s")")
         try await onAll(names, Self.startScript, input: archive, state: state, doing: "starting etcd")
-        let lines = ProgressOnChange(context.progress)
         let first = OneShotScript(ServiceStart.joinScript(NodeService.etcd.unit))
-        let healthy = try await context.run.poll(
-            every: .milliseconds(100), for: ServiceStart.timeout, onTransientError: { lines.report($0.cause) }
-        ) {
+        let healthy = try await context.poll(every: .milliseconds(100), for: ServiceStart.timeout) { _ in
             try await allHealthy(names, joining: first.take(), state: state) ? true : nil
         }
         guard healthy == nil else { return }

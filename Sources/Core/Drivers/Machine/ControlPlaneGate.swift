@@ -21,13 +21,10 @@ struct ControlPlaneGate {
         let own = try await unhealthy([.etcd, .apiserver], on: machine)
         guard !own.contains(.etcd) else { return }
         let lines = ProgressOnChange(context.progress)
-        let isReady = try await context.run.poll(every: .seconds(1), for: Self.timeout, onTransientError: { lines.report($0.cause) }) {
-            () async throws -> Bool? in
-            guard let problem = try await problem(isBroken: !own.isEmpty) else { return true }
-            lines.report("waiting: \(problem)")
-            return nil
+        let isReady = try await context.pollUntilDone(every: .seconds(1), for: Self.timeout, lines: lines) {
+            try await problem(isBroken: !own.isEmpty).map { "waiting: \($0)" }
         }
-        guard isReady == nil else { return }
+        guard !isReady else { return }
         throw SlipwayError(
             .refused, doing: "changing a control plane node", cause: lines.last ?? "the others are not healthy",
             hint: "nothing was restarted; run slipway validate cluster \(state.name) for details. To replace the unhealthy node, power it "

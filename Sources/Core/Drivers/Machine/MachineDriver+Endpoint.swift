@@ -63,16 +63,10 @@ extension MachineDriver {
     /// the roles. Returns false after a timeout.
     func waitForReadiness(of machine: String, state: ClusterState, context: StepContext) async throws -> Bool {
         let host = try await login.endpoint(machine, state: state)
-        let lines = ProgressOnChange(context.progress)
-        let isReady = try await context.run.poll(
-            every: .seconds(1), for: ServiceStart.timeout, onTransientError: { lines.report($0.cause) }
-        ) {
-            () async throws -> Bool? in
+        return try await context.pollUntilDone(every: .seconds(1), for: ServiceStart.timeout) {
             let answer = try await login.hosts.run(APIReadiness.script, on: host, timeout: .seconds(30))
-            if APIReadiness.health(from: answer.text, errors: answer.errorText).status == .ready { return true }
-            lines.report("waiting until its API server is ready")
-            return nil
+            let isReady = APIReadiness.health(from: answer.text, errors: answer.errorText).status == .ready
+            return isReady ? nil : "waiting until its API server is ready"
         }
-        return isReady != nil
     }
 }

@@ -81,9 +81,8 @@ extension MachineDriver {
         var endpoint = try await login.endpoint(machine, state: state)
         endpoint.acceptedFingerprints = [fingerprint]
         let lines = ProgressOnChange(context.progress)
-        let result = try await context.run.poll(
-            every: .milliseconds(500), for: Self.reloadTimeout, onTransientError: { lines.report($0.cause) }
-        ) { [endpoint] () -> HostResult? in
+        let result = try await context.poll(every: .milliseconds(500), for: Self.reloadTimeout, lines: lines) {
+            [endpoint] _ -> HostResult? in
             do {
                 return try await login.hosts.run(HostKeyRenewal.verifyScript(), on: endpoint, timeout: .seconds(20))
             } catch let error as SlipwayError where error.code == .refused {

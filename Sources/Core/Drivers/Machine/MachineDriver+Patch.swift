@@ -15,12 +15,9 @@ extension MachineDriver {
         let doing = "upgrading its packages"
         context.progress("\(doing); if you interrupt, apt continues and the node stays cordoned")
         try await login.run(SystemPatch.upgradeScript(to: versions, isFirst: true), on: machine, state: state, doing: doing)
-        let lines = ProgressOnChange(context.progress)
-        let result = try await context.run.poll(every: .seconds(2), for: Self.upgradeTimeout, onTransientError: { lines.report($0.cause) })
-        {
-            SystemPatch.upgradeResult(
-                from: try await login.run(SystemPatch.upgradeScript(to: versions, isFirst: false), on: machine, state: state, doing: doing)
-                    .text)
+        let result = try await context.poll(every: .seconds(2), for: Self.upgradeTimeout) { _ in
+            let script = SystemPatch.upgradeScript(to: versions, isFirst: false)
+            return SystemPatch.upgradeResult(from: try await login.run(script, on: machine, state: state, doing: doing).text)
         }
         guard let result else {
             throw SlipwayError(

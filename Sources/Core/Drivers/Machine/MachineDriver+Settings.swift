@@ -61,11 +61,7 @@ extension MachineDriver {
         let (machine, state) = (delivery.machine, delivery.state)
         let stability = Mutex(ServiceStability(services))
         let script = ServiceStability(services).script
-        let lines = ProgressOnChange(context.progress)
-        let verdict = try await context.run.poll(
-            every: .seconds(1), for: ServiceStart.timeout, onTransientError: { lines.report($0.cause) }
-        ) {
-            () async throws -> ServiceStability.Verdict? in
+        let verdict = try await context.poll(every: .seconds(1), for: ServiceStart.timeout) { lines -> ServiceStability.Verdict? in
             let output = try await login.run(script, on: machine, state: state, doing: "watching its services").text
             let verdict = stability.withLock { $0.record(output) }
             guard case .waiting(let service) = verdict else { return verdict }

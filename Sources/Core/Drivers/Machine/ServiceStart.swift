@@ -35,15 +35,10 @@ struct ServiceStart {
         context.progress("joining the API's endpoint")
         try await endpoint.joinEndpoint(state.identity, machine: machine)
         try await startUnits(services, on: machine, state: state, context: context)
-        let lines = ProgressOnChange(context.progress)
-        let isRouted = try await context.run.poll(
-            every: .seconds(3), for: Self.endpointTimeout, onTransientError: { lines.report($0.cause) }
-        ) {
-            if try await endpoint.endpointRoutes(state.identity, to: machine) { return true }
-            lines.report("waiting for the API endpoint to route to the machine")
-            return nil
+        let isRouted = try await context.pollUntilDone(every: .seconds(3), for: Self.endpointTimeout) {
+            try await endpoint.endpointRoutes(state.identity, to: machine) ? nil : "waiting for the API endpoint to route to the machine"
         }
-        guard isRouted == nil else { return }
+        guard !isRouted else { return }
         throw SlipwayError(
             .failed, doing: "joining the API's endpoint",
             cause: "the endpoint did not route to the machine within \(Self.endpointTimeout)",
@@ -98,18 +93,13 @@ struct ServiceStart {
     ) async throws {
         let endpoint = try await login.endpoint(machine, state: state)
         let script = ServiceHealth.unhealthyServicesScript(services, running: running)
-        let lines = ProgressOnChange(context.progress)
         let first = OneShotScript(joining)
-        let healthy = try await context.run.poll(
-            every: .milliseconds(50), for: ServiceStart.timeout, onTransientError: { lines.report($0.cause) }
-        ) { () async throws -> Bool? in
+        let isHealthy = try await context.pollUntilDone(every: .milliseconds(50), for: ServiceStart.timeout) {
             let unhealthy = try await login.hosts.run(script.prefixed(with: first.take()), on: endpoint, timeout: .seconds(60)).text.split(
                 whereSeparator: \.isWhitespace)
-            if unhealthy.isEmpty { return true }
-            lines.report("waiting for \(unhealthy.joined(separator: ", "))")
-            return nil
+            return unhealthy.isEmpty ? nil : "waiting for \(unhealthy.joined(separator: ", "))"
         }
-        guard healthy == nil else { return }
+        guard !isHealthy else { return }
         let unhealthy = try await login.hosts.run(script, on: endpoint, timeout: .seconds(60)).text.split(whereSeparator: \.isWhitespace)
         guard let first = unhealthy.first.flatMap({ NodeService(rawValue: String($0)) }) else { return }
         throw SlipwayError(
@@ -132,19 +122,17 @@ struct ServiceStart {
             doing: "starting etcd")
         let controlPlane = state.machines.controlPlane.filter { $0.address != nil }.map(\.name)
         let lines = ProgressOnChange(context.progress)
-        let hasQuorum = try await context.run.poll(every: .seconds(1), for: Self.timeout, onTransientError: { lines.report($0.cause) }) {
-            () async throws -> Bool? in
+        let hasQuorum = try await context.pollUntilDone(every: .seconds(1), for: Self.timeout, lines: lines) {
             var without: [String] = []
             for name in controlPlane {
                 let answer = try? await login.hosts.run(
                     ServiceHealth.etcdScript, on: login.endpoint(name, state: state), timeout: .seconds(30))
-                if answer?.exitStatus == 0 { return true }
+                if answer?.exitStatus == 0 { return nil }
                 if answer == nil { without.append(name) }
             }
-            lines.report("no quorum yet" + (without.isEmpty ? "" : "; no answer from \(without.joined(separator: ", "))"))
-            return nil
+            return "no quorum yet" + (without.isEmpty ? "" : "; no answer from \(without.joined(separator: ", "))")
         }
-        guard hasQuorum == nil else { return .changed }
+        guard !hasQuorum else { return .changed }
         throw SlipwayError(
             .refused, doing: "starting etcd", cause: "after \(Self.timeout): \(lines.last ?? "no quorum yet")",
             hint:

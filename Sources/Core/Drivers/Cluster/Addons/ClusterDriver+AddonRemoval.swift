@@ -53,15 +53,11 @@ extension ClusterDriver {
     private func waitUntilPodsAreDeleted(
         of workload: AddonRecord.Reference, state: ClusterState, cluster: any ClusterAccess, context: StepContext
     ) async throws {
-        let lines = ProgressOnChange(context.progress)
         let start = context.run.now()
         let grace = try await RetryingAccess(access: cluster, run: context.run).pods(of: workload).map(\.gracePeriod.value).max()
         guard let grace else { return }
         let timeout = Self.deletionTimeout + .seconds(grace)
-        let areGone = try await context.run.poll(
-            every: .milliseconds(500), for: timeout, acts: true, onTransientError: { lines.report($0.cause) }
-        ) {
-            () async throws -> Bool? in
+        let areGone = try await context.poll(every: .milliseconds(500), for: timeout, acts: true) { lines -> Bool? in
             let pods = try await cluster.pods(of: workload)
             guard let pod = pods.first else { return true }
             lines.report("waiting for \(pod.title) to terminate")

@@ -228,16 +228,10 @@ extension ClusterDriver {
     func waitUntilDeleted(_ object: JSONValue, state: ClusterState, cluster: any ClusterAccess, context: StepContext) async throws {
         let reference = AddonRecord.Reference(object)
         let title = reference.title
-        let lines = ProgressOnChange(context.progress)
-        let isGone = try await context.run.poll(
-            every: .milliseconds(500), for: Self.deletionTimeout, onTransientError: { lines.report($0.cause) }
-        ) {
-            () async throws -> Bool? in
-            guard try await cluster.get(object)?["metadata"]?["deletionTimestamp"] != nil else { return true }
-            lines.report("the old \(title) is still being deleted")
-            return nil
+        let isGone = try await context.pollUntilDone(every: .milliseconds(500), for: Self.deletionTimeout) {
+            try await cluster.get(object)?["metadata"]?["deletionTimestamp"] == nil ? nil : "the old \(title) is still being deleted"
         }
-        guard isGone == nil else { return }
+        guard !isGone else { return }
         throw SlipwayError(
             .failed, doing: "waiting for the old \(title) to be deleted", cause: "the object still existed after \(Self.deletionTimeout)",
             hint: "check its finalizers: "

@@ -30,14 +30,10 @@ extension ClusterDriver {
         // One idle round isn't enough to give up: the last pod may have become ready just before the inspection.
         var idleRounds = 0
         while idleRounds < 2, waited < Self.pullTimeout {
-            let isUp = try await context.run.poll(every: .seconds(1), for: Self.networkRound, onTransientError: { lines.report($0.cause) })
-            {
-                () async throws -> Bool? in
-                if try await hasNetwork(state, cluster) { return true }
-                lines.report("waiting for the pod network")
-                return nil
+            let isUp = try await context.pollUntilDone(every: .seconds(1), for: Self.networkRound, lines: lines) {
+                try await hasNetwork(state, cluster) ? nil : "waiting for the pod network"
             }
-            if isUp == true { return }
+            if isUp { return }
             waited += Self.networkRound
             pods = try await cluster.explainedPods(namespace: nil).filter { $0.details?.usesHostNetwork == true && !$0.isFinished }
             idleRounds = pods.contains { $0.isStarting && !$0.isReady } ? 0 : idleRounds + 1

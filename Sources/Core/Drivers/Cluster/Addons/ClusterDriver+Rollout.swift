@@ -32,8 +32,7 @@ extension ClusterDriver {
         var fewestPulling = Int.max
         repeat {
             let round = min(Self.podTimeout, mayStand - standstill)
-            let isDone = try await context.run.poll(every: .milliseconds(500), for: round, onTransientError: { lines.report($0.cause) }) {
-                () async throws -> Bool? in
+            let isDone = try await context.poll(every: .milliseconds(500), for: round, lines: lines) { _ -> Bool? in
                 guard let there = try await cluster.get(object) else { return nil }
                 let rollout = Rollout(there)
                 if rollout.isDone { return true }
