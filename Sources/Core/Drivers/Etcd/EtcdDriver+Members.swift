@@ -147,18 +147,17 @@ extension EtcdDriver {
 
     /// Transfers leadership to avoid an election. On failure, the other members simply hold one.
     private func moveLeadership(off name: String, to next: EtcdFacts.Member?, state: ClusterState, context: StepContext) async {
-        guard let next, let endpoint = try? await login.endpoint(name, state: state) else { return }
-        let result = try? await login.hosts.run(Etcdctl.moveLeader(to: next.id), on: endpoint, timeout: .seconds(20))
+        guard let next else { return }
+        let result = try? await login.attempt(Etcdctl.moveLeader(to: next.id), on: name, state: state, timeout: .seconds(20))
         if result?.exitStatus == 0 { context.progress("leadership moved to \(next.name)") }
     }
 
     /// Stops etcd and deletes its data. Failures are ignored, because a dead machine's data is deleted with it.
     private func wipe(_ name: String, state: ClusterState) async {
-        guard let endpoint = try? await login.endpoint(name, state: state) else { return }
         let script = HostScript(
             .wipeEtcd(disables: true),
             "systemctl disable --quiet --now \(NodeService.etcd.unit) 2>/dev/null; \(EtcdFormation.wipeScript.text)")
-        _ = try? await login.hosts.run(script, on: endpoint, timeout: .seconds(30))
+        _ = try? await login.attempt(script, on: name, state: state, timeout: .seconds(30))
     }
 
     // MARK: Queries
@@ -237,6 +236,6 @@ extension EtcdDriver {
     }
 
     func succeeds(_ script: HostScript, on machine: String, state: ClusterState) async throws -> Bool {
-        try await login.hosts.run(script, on: login.endpoint(machine, state: state), timeout: .seconds(30)).exitStatus == 0
+        try await login.attempt(script, on: machine, state: state, timeout: .seconds(30)).exitStatus == 0
     }
 }

@@ -76,10 +76,9 @@ extension EtcdDriver {
     private func floor(_ members: [String], state: ClusterState, now: Date) async -> Int {
         var seen = backup.highestRevision
         for name in members {
-            guard let endpoint = try? await login.endpoint(name, state: state),
-                let version = state.machines[name].flatMap({ state.version(of: $0) }),
-                let result = try? await login.hosts.run(
-                    EtcdBackup.highestRevisionScript(version), on: endpoint, timeout: .seconds(120))
+            guard let version = state.machines[name].flatMap({ state.version(of: $0) }),
+                let result = try? await login.attempt(
+                    EtcdBackup.highestRevisionScript(version), on: name, state: state, timeout: .seconds(120))
             else { continue }
             seen = max(seen, Int(result.text.trimmingCharacters(in: .whitespacesAndNewlines)) ?? 0)
         }
@@ -87,7 +86,7 @@ extension EtcdDriver {
     }
 
     private func unpack(_ snapshot: String, _ script: HostScript, on target: String, state: ClusterState) async throws {
-        let result = try await login.hosts.run(script, on: login.endpoint(target, state: state), timeout: Self.unpacking)
+        let result = try await login.attempt(script, on: target, state: state, timeout: Self.unpacking)
         guard result.exitStatus != 0 else { return }
         let output = result.errorText.split(separator: "\n").suffix(15).map(String.init)
         guard result.exitStatus == EtcdBackup.noSpaceStatus else {

@@ -115,9 +115,8 @@ public struct EtcdDriver: Driver {
         try await withThrowingTaskGroup(of: Bool.self) { group in
             for name in names {
                 group.addTask {
-                    try await login.hosts.run(
-                        ServiceHealth.etcdScript.prefixed(with: joining), on: login.endpoint(name, state: state), timeout: .seconds(30)
-                    ).exitStatus == 0
+                    try await login.attempt(ServiceHealth.etcdScript.prefixed(with: joining), on: name, state: state, timeout: .seconds(30))
+                        .exitStatus == 0
                 }
             }
             return try await group.allSatisfy { $0 }

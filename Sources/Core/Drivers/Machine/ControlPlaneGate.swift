@@ -66,7 +66,7 @@ struct ControlPlaneGate {
     /// Lists etcd's members, falling back to the other nodes if the login to this machine fails.
     private func members() async throws -> HostResult {
         func ask(_ name: String) async throws -> HostResult {
-            try await login.hosts.run(Etcdctl.membersScript, on: login.endpoint(name, state: state), timeout: .seconds(30))
+            try await login.attempt(Etcdctl.membersScript, on: name, state: state, timeout: .seconds(30))
         }
         do {
             return try await ask(machine)

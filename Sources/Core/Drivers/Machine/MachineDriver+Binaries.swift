@@ -115,7 +115,7 @@ extension MachineDriver {
     ) async throws -> (name: String, reason: String)? {
         // The programs exit at once, and collecting garbage would take a fifth of their time.
         let script = try BinaryCheck.script(for: input, staged: staged).prefixed(with: "export GOGC=off\n")
-        let result = try await login.hosts.run(script, on: login.endpoint(machine, state: state), timeout: .seconds(120))
+        let result = try await login.attempt(script, on: machine, state: state, timeout: .seconds(120))
         guard result.exitStatus != 0 else { return nil }
         let lines = result.text.split(separator: "\n").map { TerminalText.clean(String($0)) }
         // The name becomes part of a suggested command.

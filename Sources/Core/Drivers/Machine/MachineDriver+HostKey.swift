@@ -68,8 +68,7 @@ extension MachineDriver {
 
     /// Activates the key over a connection that accepts both keys, because an earlier run may have switched already.
     private func activate(_ key: String, on machine: String, context: StepContext) async throws -> HostResult {
-        let endpoint = try await login.endpoint(machine, state: await context.state())
-        return try await login.hosts.run(HostKeyRenewal.activateScript(key), on: endpoint, timeout: .seconds(120))
+        try await login.attempt(HostKeyRenewal.activateScript(key), on: machine, state: await context.state(), timeout: .seconds(120))
     }
 
     /// Verifies the new key over a connection that accepts no other.

@@ -123,8 +123,7 @@ public struct MachineDriver: Driver {
             // Check for programs afterwards: the first boot may still install some, and the new key waits for it to finish.
             _ = try await firstLogin(.login, on: machine, state: state, context: context)
             try await replaceInitialHostKey(machine, context: context)
-            let endpoint = try await login.endpoint(machine, state: await context.state())
-            result = try await login.hosts.run(check, on: endpoint, timeout: .seconds(20))
+            result = try await login.attempt(check, on: machine, state: await context.state(), timeout: .seconds(20))
         } else {
             result = try await firstLogin(check, on: machine, state: state, context: context)
             if !role.isNodeRole { try await recordOwnHostKey(machine, context: context) }

@@ -125,8 +125,7 @@ struct ServiceStart {
         let hasQuorum = try await context.pollUntilDone(every: .seconds(1), for: Self.timeout, lines: lines) {
             var without: [String] = []
             for name in controlPlane {
-                let answer = try? await login.hosts.run(
-                    ServiceHealth.etcdScript, on: login.endpoint(name, state: state), timeout: .seconds(30))
+                let answer = try? await login.attempt(ServiceHealth.etcdScript, on: name, state: state, timeout: .seconds(30))
                 if answer?.exitStatus == 0 { return nil }
                 if answer == nil { without.append(name) }
             }
@@ -142,9 +141,8 @@ struct ServiceStart {
     }
 
     private func hasEtcdData(_ machine: String, state: ClusterState) async throws -> Bool {
-        try await login.hosts.run(
-            HostScript(.checkEtcdData, "test -d \(NodePaths.etcdData)/member"), on: login.endpoint(machine, state: state),
-            timeout: .seconds(30)
+        try await login.attempt(
+            HostScript(.checkEtcdData, "test -d \(NodePaths.etcdData)/member"), on: machine, state: state, timeout: .seconds(30)
         ).exitStatus == 0
     }
 

@@ -89,9 +89,7 @@ public struct MachineLogin: Sendable {
             for observer in observers {
                 do {
                     let ping = HostScript(.pingBridge(bridge), "ping -c 1 -W 2 \(bridge) >/dev/null 2>&1")
-                    if try await hosts.run(ping, on: endpoint(observer, state: state), timeout: .seconds(20)).exitStatus == 0 {
-                        return true
-                    }
+                    if try await attempt(ping, on: observer, state: state, timeout: .seconds(20)).exitStatus == 0 { return true }
                     lines.report("\(observer) does not reach its pods yet")
                     return nil
                 } catch {
@@ -106,5 +104,10 @@ public struct MachineLogin: Sendable {
             .failed, at: Address(.host, machine), doing: "waiting until the control plane reaches its pods",
             cause: "nothing at \(bridge) answered within \(Self.routeTimeout)",
             hint: "check that the cloud routes \(podCIDR) to this machine: slipway get machines \(state.name)")
+    }
+
+    /// Runs a script whose exit status the caller interprets.
+    package func attempt(_ script: HostScript, on machine: String, state: ClusterState, timeout: Duration) async throws -> HostResult {
+        try await hosts.run(script, on: endpoint(machine, state: state), timeout: timeout)
     }
 }

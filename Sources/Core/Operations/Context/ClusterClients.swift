@@ -41,7 +41,7 @@ package struct ClusterClients: Sendable {
         inspecting inspection: Observer.Inspection
     ) async throws -> Observation {
         let observer = Observer(
-            cloud: infrastructure.cloud, hosts: infrastructure.hosts, login: login, api: api, workload: workload, machines: machines,
+            cloud: infrastructure.cloud, login: login, api: api, workload: workload, machines: machines,
             cloudToken: infrastructure.cloudToken, isInside: infrastructure.isInside, inspection: inspection)
         let secrets = try await secretsCache.existing()
         // Only a validation compares objects with their manifests. If they can't be read, the commands that apply them say so.
@@ -52,7 +52,7 @@ package struct ClusterClients: Sendable {
 
     /// Calls `Observer.addingWorkload(to:state:)` with these clients.
     func addingWorkload(to seen: Observation, state: ClusterState) async throws -> Observation {
-        let observer = Observer(cloud: infrastructure.cloud, hosts: infrastructure.hosts, login: login, api: api)
+        let observer = Observer(cloud: infrastructure.cloud, login: login, api: api)
         return try await RunContext.waiting { await observer.addingWorkload(to: seen, state: state) }
     }
 

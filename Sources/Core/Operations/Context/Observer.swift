@@ -8,7 +8,6 @@ import Planning
 /// Reads the actual state for planning and validation: the cloud in a few calls, all machines concurrently, and the API.
 package struct Observer: Sendable {
     let cloud: any Cloud
-    let hosts: any HostAccess
     let login: MachineLogin
     let api: APIConnection
     /// How long one machine may take to respond.
@@ -98,9 +97,8 @@ package struct Observer: Sendable {
 
     private func host(_ name: String, state: ClusterState) async -> HostObservation {
         do {
-            let endpoint = try await login.endpoint(name, state: state)
             let script = inspection.thorough?.contains(name) == false ? ObservationScript.briefScript : ObservationScript.script
-            let result = try await hosts.run(script, on: endpoint, timeout: timeout)
+            let result = try await login.attempt(script, on: name, state: state, timeout: timeout)
             guard result.exitStatus == 0 else { return .unreachable(reason: "its facts could not be read: \(result.errorText)") }
             var facts = try ObservationScript.facts(from: result.text, role: state.machines[name]?.role)
             // Only a plan compares tokens, so that anyone can validate with a read-only one.
@@ -160,8 +158,7 @@ package struct Observer: Sendable {
         let machine = running.first { $0.role == .worker } ?? running.first { $0.role == .controlPlane }
         guard let machine else { return nil }
         do {
-            let endpoint = try await login.endpoint(machine.name, state: state)
-            let answer = try await hosts.run(DNSProbe.script(server), on: endpoint, timeout: timeout)
+            let answer = try await login.attempt(DNSProbe.script(server), on: machine.name, state: state, timeout: timeout)
             return DNSProbe.health(
                 from: answer.text, errors: answer.errorText, expected: state.desired.spec.network.apiServiceAddress)
         } catch {
@@ -194,8 +191,7 @@ package struct Observer: Sendable {
     private func ownAPI(of controlPlaneNode: MachineEntry, state: ClusterState) async -> APIHealth {
         guard state.bastion(to: controlPlaneNode) != nil else { return await api.health(of: controlPlaneNode, state: state) }
         do {
-            let endpoint = try await login.endpoint(controlPlaneNode.name, state: state)
-            let answer = try await hosts.run(APIReadiness.script, on: endpoint, timeout: timeout)
+            let answer = try await login.attempt(APIReadiness.script, on: controlPlaneNode.name, state: state, timeout: timeout)
             return APIReadiness.health(from: answer.text, errors: answer.errorText)
         } catch {
             return APIHealth(status: .unreachable, details: [SlipwayError(wrapping: error, doing: "asking the API server").cause])

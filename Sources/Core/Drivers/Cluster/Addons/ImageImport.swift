@@ -76,7 +76,7 @@ public struct ImageImport: Sendable {
         // A machine uses the former name until its next update.
         let wanted = [NodeImages.pause, NodeImages.formerPause] + images.map { "\($0)" }.sorted()
         // A failure here is made up for on the next import.
-        _ = try await login.hosts.run(Self.releaseScript(keeping: wanted), on: login.endpoint(machine, state: state), timeout: .seconds(60))
+        _ = try await login.attempt(Self.releaseScript(keeping: wanted), on: machine, state: state, timeout: .seconds(60))
     }
 
     /// Each image has a record of its own, because several add-ons may run this script at once. The pause image has none, since

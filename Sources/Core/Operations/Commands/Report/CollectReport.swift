@@ -143,8 +143,7 @@ public struct CollectReport: Sendable {
         guard !selected.isEmpty else { return }
         do {
             let clients = ClusterClients(try context.infrastructure(state.place), secrets: secrets.encoded(), run: context.run)
-            let collector = JournalCollector(
-                hosts: clients.infrastructure.hosts, login: clients.login, redactor: redactor, timeLimit: limits.journalTime)
+            let collector = JournalCollector(login: clients.login, redactor: redactor, timeLimit: limits.journalTime)
             let results = try await collector.collect(from: selected, state: observation.map { state.refreshed(by: $0.cloud) } ?? state)
             for (machine, result) in zip(selected, results) {
                 switch result {

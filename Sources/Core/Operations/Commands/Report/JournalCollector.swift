@@ -4,7 +4,6 @@ import Redaction
 
 /// Reads the journals of the machines that are most likely to explain a problem.
 struct JournalCollector: Sendable {
-    let hosts: any HostAccess
     let login: MachineLogin
     let redactor: Redactor
     /// The time limit for each machine, including the login.
@@ -38,7 +37,7 @@ struct JournalCollector: Sendable {
     private func journal(of machine: String, state: ClusterState) async throws -> String {
         let doing = "reading the journal"
         let result = try await withTimeLimit(timeLimit, doing: doing) {
-            try await hosts.run(HostScript(.readJournal, JournalScript.text), on: login.endpoint(machine, state: state), timeout: timeLimit)
+            try await login.attempt(HostScript(.readJournal, JournalScript.text), on: machine, state: state, timeout: timeLimit)
         }
         guard result.exitStatus == 0 else {
             let detail = result.errorText.split(separator: "\n").last.map { ": \($0)" } ?? ""

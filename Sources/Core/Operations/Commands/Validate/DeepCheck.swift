@@ -191,7 +191,7 @@ struct DeepCheck: Sendable {
     }
 
     private func execute(_ script: HostScript, on machine: String) async throws -> HostResult {
-        try await clients.infrastructure.hosts.run(script, on: clients.login.endpoint(machine, state: state), timeout: .seconds(30))
+        try await clients.login.attempt(script, on: machine, state: state, timeout: .seconds(30))
     }
 
     /// A class that retains volumes would keep the test's volume, too.
