@@ -110,25 +110,12 @@ public struct DesiredContent: Sendable {
     public var node: @Sendable (DesiredMachine) -> DesiredNode
     public var manifestsDigest: String
     /// The add-ons for the control plane's oldest release, because newer add-ons may need APIs that it doesn't serve.
-    public var addons: [DesiredAddon]
+    public var addons: [DesiredAddon] = []
     /// The add-ons for the spec's release, or nil if the control plane already runs it.
     public var nextAddons: [DesiredAddon]?
     /// The digest of the recovery bundle that each control plane machine keeps in case the state store is lost.
     public var recoveryDigest: String
     public var issuer = IssuerFacts()
-
-    public init(
-        specDigests: @escaping @Sendable ([DesiredMachine]) -> [Result<String, any Error>],
-        node: @escaping @Sendable (DesiredMachine) -> DesiredNode,
-        manifestsDigest: String, addons: [DesiredAddon] = [], nextAddons: [DesiredAddon]? = nil, recoveryDigest: String
-    ) {
-        self.specDigests = specDigests
-        self.node = node
-        self.manifestsDigest = manifestsDigest
-        self.addons = addons
-        self.nextAddons = nextAddons
-        self.recoveryDigest = recoveryDigest
-    }
 
     public func specDigest(_ machine: DesiredMachine) throws -> String { try specDigests([machine])[0].get() }
 }

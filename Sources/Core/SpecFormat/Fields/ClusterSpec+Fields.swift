@@ -53,7 +53,6 @@ extension FieldPath {
     static let registries = spec.field("registries")
     static let images = spec.field("images")
     static let podSecurity = spec.field("podSecurity")
-    static let deletionProtection = spec.field("deletionProtection")
 }
 
 // MARK: Clouds
