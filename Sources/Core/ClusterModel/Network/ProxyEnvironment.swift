@@ -27,8 +27,7 @@ public struct ProxyEnvironment: Sendable, Hashable {
 
     /// The variables that apt and curl read.
     public var lowerCaseVariables: [(String, String)] {
-        var seen: Set<String> = []
-        let direct = exceptions.filter { seen.insert($0).inserted }.joined(separator: ",")
+        let direct = exceptions.uniqued().joined(separator: ",")
         return (http.map { [("http_proxy", $0)] } ?? []) + [("https_proxy", https), ("no_proxy", direct)]
     }
 

@@ -71,8 +71,7 @@ extension MachineDriver {
     }
 
     private func firstReady(of machines: [String], state: ClusterState) async -> String? {
-        var asked: Set<String> = []
-        for machine in machines where asked.insert(machine).inserted {
+        for machine in machines.uniqued() {
             let answer = try? await login.attempt(APIReadiness.script, on: machine, state: state, timeout: Self.responseTimeout)
             if let answer, APIReadiness.health(from: answer.text, errors: answer.errorText).status == .ready { return machine }
         }

@@ -31,8 +31,7 @@ struct HostsFormat: CloudFormat {
 
     /// Returns the zones that the hosts are in, in list order.
     static func zones(of hosts: [HostSpec]) -> [String] {
-        var seen: Set<String> = []
-        let zones = hosts.map(\.zoneName).filter { seen.insert($0).inserted }
+        let zones = hosts.map(\.zoneName).uniqued()
         return zones.isEmpty ? [HostSpec.defaultZone] : zones
     }
 

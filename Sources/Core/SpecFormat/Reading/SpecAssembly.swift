@@ -23,11 +23,9 @@ struct SpecAssembly {
 
     /// Sorts the findings by location, those without one last, and removes duplicates.
     private static func sorted(_ findings: [Finding], _ locator: FindingLocator) -> [Diagnostic] {
-        var diagnostics: [Diagnostic] = []
-        var seen: Set<String> = []
-        for diagnostic in findings.map(locator.diagnostic) {
+        let diagnostics = findings.map(locator.diagnostic).uniqued { diagnostic in
             let place = diagnostic.line == nil && diagnostic.flag == nil ? diagnostic.path : diagnostic.place
-            if seen.insert("\(place)\n\(diagnostic.message)").inserted { diagnostics.append(diagnostic) }
+            return "\(place)\n\(diagnostic.message)"
         }
         func key(_ diagnostic: Diagnostic) -> SourceMark {
             SourceMark(line: diagnostic.line ?? .max, column: diagnostic.column ?? .max)

@@ -126,7 +126,6 @@ public struct SecurityRule: Sendable, Hashable {
             rules += ([pods] + MachineRole.nodeRoles.map(Peer.group)).map { allow(.controlPlane, "-1", from: $0, "workloads") }
         }
         // A range that is listed twice yields one rule.
-        var seen: Set<String> = []
-        return rules.filter { seen.insert($0.part).inserted }
+        return rules.uniqued(by: \.part)
     }
 }

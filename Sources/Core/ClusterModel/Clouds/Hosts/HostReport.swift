@@ -53,10 +53,7 @@ public struct HostReport: Codable, Sendable, Equatable {
     }
 
     /// The unknown keys, each once. Hosts behind the same jump host all report its key.
-    public var unknownHostKeys: [UnknownHostKey] {
-        var seen: Set<UnknownHostKey> = []
-        return hosts.flatMap(\.findings).compactMap(\.unknownHostKey).filter { seen.insert($0).inserted }
-    }
+    public var unknownHostKeys: [UnknownHostKey] { hosts.flatMap(\.findings).compactMap(\.unknownHostKey).uniqued() }
 }
 
 /// A cloud that can check the hosts of a spec for problems.

@@ -48,8 +48,7 @@ struct DeepCheck: Sendable {
                     return [try await testVolume(in: first.pool, objects)].compactMap(\.self)
                 }
             }
-            var seen: Set<Problem> = []
-            outcome = .success(found.joined().filter { seen.insert($0).inserted })
+            outcome = .success(found.joined().uniqued())
         } catch let error as SlipwayError {
             if Self.isPolicy(error.cause) { refusal = error.cause }
             let remedy = "see what refused it: \(state.kubectl) get events --namespace \(options.namespace)"
