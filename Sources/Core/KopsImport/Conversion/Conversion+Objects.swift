@@ -37,8 +37,7 @@ extension Conversion {
     }
 
     static func json(_ value: JSONValue) -> String? {
-        let encoder = JSONEncoder()
-        encoder.outputFormatting = [.sortedKeys, .prettyPrinted, .withoutEscapingSlashes]
+        let encoder = JSONEncoder.stable(.prettyPrinted)
         return (try? encoder.encode(value)).map { String(decoding: $0, as: UTF8.self) }
     }
 

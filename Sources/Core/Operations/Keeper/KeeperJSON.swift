@@ -1,3 +1,4 @@
+import ClusterModel
 import Foundation
 
 /// The JSON format that the keeper's files and the notes share.
@@ -16,8 +17,7 @@ enum KeeperJSON {
     }
 
     static func encode(_ value: some Encodable) throws -> [UInt8] {
-        let encoder = JSONEncoder()
-        encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]
+        let encoder = JSONEncoder.stable()
         encoder.dateEncodingStrategy = .iso8601
         return Array(try encoder.encode(value))
     }

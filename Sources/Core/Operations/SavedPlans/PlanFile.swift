@@ -58,9 +58,7 @@ public struct PlanFile: Codable, Sendable, Equatable {
 
     /// Returns the file as JSON with sorted keys.
     public func encoded() throws -> Data {
-        let encoder = JSONEncoder()
-        encoder.outputFormatting = [.prettyPrinted, .sortedKeys, .withoutEscapingSlashes]
-        return try encoder.encode(self) + Data("\n".utf8)
+        try JSONEncoder.stable(.prettyPrinted).encode(self) + Data("\n".utf8)
     }
 
     /// - Throws: `.usage` if the data is not a plan file or was edited by hand.
@@ -95,9 +93,7 @@ public struct PlanFile: Codable, Sendable, Equatable {
     var digest: String { get throws { try Self.digest(self) } }
 
     static func digest(_ value: some Encodable) throws -> String {
-        let encoder = JSONEncoder()
-        encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]
-        return SHA256.hash(data: try encoder.encode(value)).hexadecimal
+        SHA256.hash(data: try JSONEncoder.stable().encode(value)).hexadecimal
     }
 
     /// Returns whether `now` contains only the remaining work of this partly applied plan.

@@ -4,9 +4,7 @@ import Foundation
 /// The stored form is JSON, compressed with gzip.
 extension StoredObjects {
     func encoded() throws -> Secret {
-        let encoder = JSONEncoder()
-        encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]
-        return Secret(try Gzip.compress([UInt8](try encoder.encode(self))))
+        Secret(try Gzip.compress([UInt8](try JSONEncoder.stable().encode(self))))
     }
 
     /// - Throws: `.refused` if the content is damaged or has a newer format. The error never quotes it.

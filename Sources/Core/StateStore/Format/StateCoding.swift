@@ -5,8 +5,7 @@ import Foundation
 /// The store's encoding: single-line JSON with sorted keys and UTC times, so that equal values have equal bytes.
 public enum StateCoding {
     static func encoder() -> JSONEncoder {
-        let encoder = JSONEncoder()
-        encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]
+        let encoder = JSONEncoder.stable()
         encoder.dateEncodingStrategy = .custom { date, encoder in
             var container = encoder.singleValueContainer()
             try container.encode(text(of: date))

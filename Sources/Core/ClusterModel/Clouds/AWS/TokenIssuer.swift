@@ -102,9 +102,7 @@ public struct IssuerDocument: Sendable, Equatable {
     public var content: JSONValue
 
     public func bytes() throws -> [UInt8] {
-        let encoder = JSONEncoder()
-        encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]
-        return [UInt8](try encoder.encode(content)) + [UInt8(ascii: "\n")]
+        [UInt8](try JSONEncoder.stable().encode(content)) + [UInt8(ascii: "\n")]
     }
 }
 

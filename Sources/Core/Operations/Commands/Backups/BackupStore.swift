@@ -73,9 +73,7 @@ struct BackupStore: Sendable {
     /// Saves the record and secrets of a backup whose parts are already saved or are stored elsewhere.
     func save(_ record: BackupRecord, secrets: [UInt8]) async throws {
         try await files.write(path(record.id, Self.secretsName), secrets)
-        let encoder = JSONEncoder()
-        encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]
-        try await files.write(path(record.id, Self.recordName), [UInt8](try encoder.encode(record)) + [UInt8(ascii: "\n")])
+        try await files.write(path(record.id, Self.recordName), [UInt8](try JSONEncoder.stable().encode(record)) + [UInt8(ascii: "\n")])
     }
 
     /// Replaces the secrets beside each of the cluster's backups with the current ones, which decrypt all of them. Otherwise a cluster

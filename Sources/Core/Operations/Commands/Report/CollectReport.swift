@@ -176,8 +176,7 @@ public struct CollectReport: Sendable {
     }
 
     private static func json(_ value: some Encodable) throws -> [UInt8] {
-        let encoder = JSONEncoder()
-        encoder.outputFormatting = [.prettyPrinted, .sortedKeys, .withoutEscapingSlashes]
+        let encoder = JSONEncoder.stable(.prettyPrinted)
         encoder.dateEncodingStrategy = .iso8601
         return Array(try encoder.encode(value)) + [UInt8(ascii: "\n")]
     }
