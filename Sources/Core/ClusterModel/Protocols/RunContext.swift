@@ -22,8 +22,7 @@ public struct RunContext: Sendable {
         now: { Date() },
         sleep: { try await Task.sleep(for: $0) },
         randomHex: { count in
-            var generator = SystemRandomNumberGenerator()
-            return String((0..<count).map { _ in "0123456789abcdef".randomElement(using: &generator) ?? "0" })
+            String((0..<count).map { _ in "0123456789abcdef".randomElement() ?? "0" })
         })
 
     /// Runs work that only waits or reads, or is otherwise safe to cancel, such as a download. An interrupt cancels it immediately.

@@ -73,7 +73,7 @@ public actor FileStateSession: StateSession, JournalingSession {
 
     @discardableResult
     public func rebuild(_ state: ClusterState, secrets: [String: Secret]) async throws -> KeyInfo {
-        if phase.followed(by: state) != nil { return try succeed(with: state, secrets) }
+        if phase.followed(by: state) != nil { return try await succeed(with: state, secrets) }
         try phase.checkMayBegin(state, cluster: cluster, doing: "rebuilding the state")
         var state = state
         if let backup = folder.newestGoodBackup(files) { state.serial = max(state.serial, backup.serial + 1) }
@@ -81,21 +81,6 @@ public actor FileStateSession: StateSession, JournalingSession {
         // The journal belongs to the lost document. Keep it for inspection.
         if (files.size(folder.journal) ?? 0) > 0 { try files.rename(folder.journal, "\(folder.journal).lost-\(owner.id)") }
         try begin(state)
-        return use
-    }
-
-    private func succeed(with state: ClusterState, _ secrets: [String: Secret]) throws -> KeyInfo {
-        let use = try seal(secrets, lineage: state.lineage)
-        try fold()
-        guard let document = phase.followed(by: state) else { throw misuse("rebuilding the state") }
-        adopt(document)
-        do {
-            try fold()
-        } catch {
-            // Further records wouldn't be consistent with the stored document.
-            failure = failure ?? SlipwayError(wrapping: error, doing: "rebuilding the state")
-            throw error
-        }
         return use
     }
 
@@ -128,7 +113,7 @@ public actor FileStateSession: StateSession, JournalingSession {
         return try seal(secrets, lineage: document.state.lineage)
     }
 
-    private func seal(_ secrets: [String: Secret], lineage: String) throws -> KeyInfo {
+    func seal(_ secrets: [String: Secret], lineage: String) throws -> KeyInfo {
         try checkLock()
         let seal = try store.seal(for: cluster, in: folder)
         try store.save(SecretsDocument(sealing: secrets, lineage: lineage, with: seal), in: folder)

@@ -76,21 +76,19 @@ final class Lease: Sendable {
         guard try left() >= needed else { throw lose("its renewal took too long") }
     }
 
-    private func left() throws -> Duration {
-        try status.withLock { status in
-            if let loss = status.loss { throw loss }
-            return status.heldUntil - clock()
-        }
+    private func left() throws -> Duration { try statusUnlessLost().heldUntil - clock() }
+
+    private func statusUnlessLost() throws -> Status {
+        let known = status.withLock { $0 }
+        if let loss = known.loss { throw loss }
+        return known
     }
 
     /// Checks with the service that the lock is still ours. A new holder replaces the lock before it reads anything, so it sees everything
     /// that was written before a successful check.
     func verify() async throws {
         try await queue.run { [self] in
-            let known = try status.withLock { status in
-                if let loss = status.loss { throw loss }
-                return status.etag
-            }
+            let known = try statusUnlessLost().etag
             guard try await objects.head(key)?.etag != known else { return }
             try await examine()
         }
@@ -100,13 +98,11 @@ final class Lease: Sendable {
     func renew() async throws {
         try await queue.run { [self] in
             while true {
-                let (next, known) = try status.withLock { status in
-                    if let loss = status.loss { throw loss }
-                    return (status.document.renewed(context), status.etag)
-                }
+                let known = try statusUnlessLost()
+                let next = known.document.renewed(context)
                 guard !status.withLock({ $0.isReleased }) else { return }
                 let sentAt = clock()
-                if let etag = try await objects.putUnique(key, next.bytes(), if: .matches(etag: known)) {
+                if let etag = try await objects.putUnique(key, next.bytes(), if: .matches(etag: known.etag)) {
                     status.withLock { status in
                         status.document = next
                         status.etag = etag
@@ -164,13 +160,10 @@ final class Lease: Sendable {
 
     private func free() async throws {
         while true {
-            let (document, known) = try status.withLock { status in
-                if let loss = status.loss { throw loss }
-                return (status.document, status.etag)
-            }
-            var next = document.renewed(context)
+            let known = try statusUnlessLost()
+            var next = known.document.renewed(context)
             next.status = .free
-            if try await objects.putUnique(key, next.bytes(), if: .matches(etag: known)) != nil { return }
+            if try await objects.putUnique(key, next.bytes(), if: .matches(etag: known.etag)) != nil { return }
             // A renewal that the release cancelled may have taken effect.
             try await examine()
         }

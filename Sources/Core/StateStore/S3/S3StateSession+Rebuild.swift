@@ -17,21 +17,6 @@ extension S3StateSession {
         return use
     }
 
-    private func succeed(with state: ClusterState, _ secrets: [String: Secret]) async throws -> KeyInfo {
-        let use = try await seal(secrets, lineage: state.lineage)
-        try await fold()
-        guard let document = phase.followed(by: state) else { throw misuse("rebuilding the state") }
-        adopt(document)
-        do {
-            try await fold()
-        } catch {
-            // Further records wouldn't be consistent with the stored document.
-            failure = failure ?? SlipwayError(wrapping: error, doing: "rebuilding the state")
-            throw error
-        }
-        return use
-    }
-
     /// Returns the highest number in the names of all documents' segments and their prefixes.
     private func lastSequenceStored() async throws -> Int {
         try await objects.list(keys.journal, delimiter: nil).entries.flatMap { entry in

@@ -38,7 +38,7 @@ extension S3StateStore {
 
     private enum Attempt {
         case taken(Lease)
-        case held(LockDocument, etag: String, endsIn: Duration?)
+        case held(LockDocument, endsIn: Duration?)
     }
 
     private func waitForLock(
@@ -48,7 +48,7 @@ extension S3StateStore {
         var hasNotified = false
         while true {
             let attempt = try await attempt(keys, cluster: cluster, as: owner)
-            guard case .held(let document, _, let endsIn) = attempt else {
+            guard case .held(let document, let endsIn) = attempt else {
                 if case .taken(let lease) = attempt { return lease }
                 continue
             }
@@ -77,7 +77,7 @@ extension S3StateStore {
                 continue
             }
             let document = try LockDocument(found.bytes, cluster: cluster, key: url(keys.lock))
-            if let left = timeStillHeld(found, document, cluster: cluster) { return .held(document, etag: found.etag, endsIn: left) }
+            if let left = timeStillHeld(found, document, cluster: cluster) { return .held(document, endsIn: left) }
             let mine = LockDocument(holder: owner, lease: lease).renewed(context)
             let sentAt = clock()
             guard let etag = try await objects.putUnique(keys.lock, mine.bytes(), if: .matches(etag: found.etag)) else {

@@ -81,13 +81,10 @@ public struct S3StateStore: StateStore {
 
     public func clusters() async throws -> [String] {
         let names = try await objects.list(root, delimiter: "/").prefixes.map { String($0.dropFirst(root.count).dropLast()) }
-        return try await withThrowingTaskGroup(of: String?.self) { group in
-            for name in names {
-                guard let keys = try? keys(name) else { continue }
-                group.addTask { try await hasCluster(keys) ? name : nil }
-            }
-            return try await group.reduce(into: []) { if let name = $1 { $0.append(name) } }.sorted()
-        }
+        return try await names.concurrentMap(atOnce: names.count) { name -> String? in
+            guard let keys = try? keys(name) else { return nil }
+            return try await hasCluster(keys) ? name : nil
+        }.compactMap(\.self).sorted()
     }
 
     private func hasCluster(_ keys: ClusterKeys) async throws -> Bool {

@@ -24,8 +24,7 @@ struct Derivation: Codable, Sendable, Hashable {
         self.rounds = rounds
         blockSize = 8
         parallelism = 1
-        var generator = SystemRandomNumberGenerator()
-        salt = Data((0..<Self.saltBytes).map { _ in UInt8.random(in: .min ... .max, using: &generator) }).base64EncodedString()
+        salt = Data((0..<Self.saltBytes).map { _ in UInt8.random(in: .min ... .max) }).base64EncodedString()
     }
 
     /// Derives the key, which is slow and memory-intensive. Returns nil for parameters that Slipway wouldn't write.

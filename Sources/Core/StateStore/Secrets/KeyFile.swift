@@ -92,8 +92,7 @@ public struct KeyFile: Sendable, Equatable {
     }
 
     private static func randomBytes() -> [UInt8] {
-        var generator = SystemRandomNumberGenerator()
-        return (0..<StoreKey.byteCount).map { _ in UInt8.random(in: .min ... .max, using: &generator) }
+        (0..<StoreKey.byteCount).map { _ in UInt8.random(in: .min ... .max) }
     }
 
     /// Returns the key, creating it if there is none. If existing secrets need the key `neededID`, a missing file throws `.notFound`

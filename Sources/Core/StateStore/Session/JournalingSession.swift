@@ -9,7 +9,10 @@ protocol JournalingSession: Actor {
     var phase: SessionPhase { get set }
     var tail: JournalTail { get set }
     /// The failure that prevents further writes.
-    var failure: SlipwayError? { get }
+    var failure: SlipwayError? { get set }
+
+    func seal(_ secrets: [String: Secret], lineage: String) async throws -> KeyInfo
+    func fold() async throws
 }
 
 extension JournalingSession {
@@ -35,4 +38,20 @@ extension JournalingSession {
     }
 
     func misuse(_ doing: String) -> SlipwayError { phase.misuse(doing, cluster: cluster) }
+
+    /// Replaces the live state with a rebuilt one of the same cluster.
+    func succeed(with state: ClusterState, _ secrets: [String: Secret]) async throws -> KeyInfo {
+        let use = try await seal(secrets, lineage: state.lineage)
+        try await fold()
+        guard let document = phase.followed(by: state) else { throw misuse("rebuilding the state") }
+        adopt(document)
+        do {
+            try await fold()
+        } catch {
+            // Further records wouldn't be consistent with the stored document.
+            failure = failure ?? SlipwayError(wrapping: error, doing: "rebuilding the state")
+            throw error
+        }
+        return use
+    }
 }
