@@ -126,21 +126,14 @@ extension ClusterDriver {
         var orphans: Set<String>
     }
 
-    private func evict(
-        _ pods: [PodObservation], cluster: any ClusterAccess
-    ) async throws -> [(PodObservation, EvictionResult)] {
-        try await withThrowingTaskGroup(of: (PodObservation, EvictionResult).self) { group in
-            for pod in pods {
-                group.addTask {
-                    do {
-                        return (pod, try await cluster.evict(pod))
-                    } catch let error as SlipwayError where error.retry == .transient {
-                        // One failed eviction, for example because a webhook is down, must not affect the others.
-                        return (pod, .failed(reason: error.cause))
-                    }
-                }
+    private func evict(_ pods: [PodObservation], cluster: any ClusterAccess) async throws -> [(PodObservation, EvictionResult)] {
+        try await pods.concurrentMap(atOnce: pods.count) { pod -> (PodObservation, EvictionResult) in
+            do {
+                return (pod, try await cluster.evict(pod))
+            } catch let error as SlipwayError where error.retry == .transient {
+                // One failed eviction, for example because a webhook is down, must not affect the others.
+                return (pod, .failed(reason: error.cause))
             }
-            return try await group.reduce(into: []) { $0.append($1) }
         }
     }
 

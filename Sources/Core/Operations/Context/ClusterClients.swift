@@ -30,15 +30,9 @@ package struct ClusterClients: Sendable {
     }
 
     /// - Parameter machines: see `Observer.machines`.
-    package func observe(_ state: ClusterState, _ workload: Observer.Reading = .nothing, only machines: Set<String>? = nil) async throws
-        -> Observation
-    {
-        try await observe(state, workload, only: machines, inspecting: Observer.Inspection())
-    }
-
-    func observe(
+    package func observe(
         _ state: ClusterState, _ workload: Observer.Reading = .nothing, only machines: Set<String>? = nil,
-        inspecting inspection: Observer.Inspection
+        inspecting inspection: Observer.Inspection = Observer.Inspection()
     ) async throws -> Observation {
         let observer = Observer(
             cloud: infrastructure.cloud, login: login, api: api, workload: workload, machines: machines,

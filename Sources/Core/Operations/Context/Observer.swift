@@ -21,7 +21,7 @@ package struct Observer: Sendable {
     var inspection = Inspection()
 
     /// Limits the work on machines, for a caller that ignores the rest.
-    struct Inspection: Sendable {
+    package struct Inspection: Sendable {
         /// If set, only these machines are logged in to.
         var logins: Set<String>?
         /// If set, only these machines are checked for all kinds of damage.
@@ -89,9 +89,7 @@ package struct Observer: Sendable {
                 guard machines?.contains(machine.name) ?? true, inspection.logins?.contains(machine.name) ?? true else { continue }
                 group.addTask { (machine.name, await host(machine.name, state: state)) }
             }
-            var all: [String: HostObservation] = [:]
-            for await (name, observation) in group { all[name] = observation }
-            return all
+            return await group.reduce(into: [:]) { $0[$1.0] = $1.1 }
         }
     }
 

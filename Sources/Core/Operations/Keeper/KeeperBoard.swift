@@ -46,11 +46,7 @@ public final class KeeperBoard: Sendable {
     }
 
     func count(_ kind: KeeperRepair.Kind, _ outcome: Outcome, of cluster: String) {
-        entries.withLock { entries in
-            guard var entry = entries[cluster] else { return }
-            entry.passes[kind, default: [:]][outcome, default: 0] += 1
-            entries[cluster] = entry
-        }
+        entries.withLock { $0[cluster]?.passes[kind, default: [:]][outcome, default: 0] += 1 }
     }
 
     func forget(_ cluster: String) { entries.withLock { $0[cluster] = nil } }

@@ -155,11 +155,7 @@ public final class PoolScaler: Sendable {
     }
 
     private func track(_ repair: KeeperRepair, failure: ScaledPool.Failure?) {
-        memory.withLock { memory in
-            guard var pool = memory.pools[repair.pool] else { return }
-            pool.track(repair, failure: failure)
-            memory.pools[repair.pool] = pool
-        }
+        memory.withLock { $0.pools[repair.pool]?.track(repair, failure: failure) }
     }
 
     /// Queries the cloud once per instance type. A failure blocks no repair, and the next round tries again.

@@ -14,11 +14,9 @@ extension ClusterSession {
                 hint: known.isEmpty ? "run the command without --reset-addon" : "choose one of: \(known.joined(separator: ", "))")
         }
         guard let installed = seen.cluster.addons?.filter({ names.contains($0.key) }) else { return seen }
-        var state = try await session.known().refreshed(by: seen.cloud)
+        let state = try await session.known().refreshed(by: seen.cloud)
         let access = try await clusterAccess(state)
-        state.keepVersions(before: desired)
-        state.desired = desired
-        let edited = try await Addon.editedObjects(of: installed, state: state, in: access)
+        let edited = try await Addon.editedObjects(of: installed, state: state.showing(desired), in: access)
         var seen = seen
         seen.cluster.editedObjects = edited.isEmpty ? nil : edited
         return seen
@@ -35,9 +33,7 @@ extension ClusterSession {
             try await addObjectChanges(to: &plan, at: index, desired: desired, isNewCluster: !state.etcd.isInitialised, seen: seen)
         }
         guard !steps.isEmpty, seen.cluster.api.status == .ready else { return plan }
-        var state = state
-        state.keepVersions(before: desired)
-        state.desired = desired
+        let state = state.showing(desired)
         let access = try await clusterAccess(state.refreshed(by: seen.cloud))
         let addonRecords = AddonRecord.all(in: try await access.get(path: AddonRecord.listPath), cluster: state.identity)
         for index in steps {

@@ -27,15 +27,10 @@ struct BackupStore: Sendable {
     /// - Parameter uid: the cluster's uid, or nil for every cluster that has had this name.
     func records(uid: String?) async throws -> [BackupRecord] {
         let paths = try await files.list(cluster).filter { $0.hasSuffix("/\(Self.recordName)") }
-        let all = try await withThrowingTaskGroup(of: BackupRecord?.self) { group in
-            for path in paths {
-                group.addTask {
-                    // An unreadable record, such as one from a newer version, must not hide the others.
-                    try await files.read(path).flatMap { try? JSONDecoder().decode(BackupRecord.self, from: Data($0)) }
-                }
-            }
-            return try await group.reduce(into: [BackupRecord]()) { if let record = $1 { $0.append(record) } }
-        }
+        let all = try await paths.concurrentMap(atOnce: paths.count) { path in
+            // An unreadable record, such as one from a newer version, must not hide the others.
+            try await files.read(path).flatMap { try? JSONDecoder().decode(BackupRecord.self, from: Data($0)) }
+        }.compactMap(\.self)
         let readable = all.filter { [BackupRecord.currentFormatVersion, BackupRecord.sentFormatVersion].contains($0.formatVersion) }
         return readable.filter { uid == nil || $0.cluster.uid == uid }.sorted { BackupID.isOlder($0.id, than: $1.id) }
     }
