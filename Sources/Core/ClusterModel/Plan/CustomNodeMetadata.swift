@@ -25,7 +25,6 @@ extension NodeObservation {
     /// Returns the labels and taints that neither Slipway nor Kubernetes set.
     /// - Parameter design: the desired node, which identifies Slipway's labels and taints if the annotations don't.
     public func customMetadata(besides design: DesiredNode) -> CustomNodeMetadata {
-        func recorded(_ annotation: String) -> Set<String> { Set((annotations[annotation] ?? "").split(separator: ",").map(String.init)) }
         var customLabels = labels.filter {
             design.labels[$0.key] == nil && !Self.isOfKubernetes(label: $0.key)
                 && !($0.key == DesiredNode.excludeFromLoadBalancersLabel
@@ -34,10 +33,10 @@ extension NodeObservation {
         var customTaints = taints.filter { !Self.isOfKubernetes(taint: $0.key) }
         // Most nodes have nothing left by now, so their annotations needn't be parsed.
         if !customLabels.isEmpty {
-            for key in recorded(DesiredNode.labelsAnnotation) { customLabels[key] = nil }
+            for key in items(of: DesiredNode.labelsAnnotation) { customLabels[key] = nil }
         }
         if !customTaints.isEmpty {
-            let ownTaints = recorded(DesiredNode.taintsAnnotation)
+            let ownTaints = Set(items(of: DesiredNode.taintsAnnotation))
                 .union((design.taints + [DesiredNode.startupTaint, DesiredNode.leavingTaint]).map(\.description))
             customTaints.removeAll { ownTaints.contains($0.description) }
         }
@@ -59,4 +58,7 @@ extension NodeObservation {
         taint.hasPrefix("node.kubernetes.io/") || taint.hasPrefix("node.cloudprovider.kubernetes.io/")
             || taint.hasSuffix("OfClusterAutoscaler") || taint.hasSuffix("ByClusterAutoscaler")
     }
+
+    /// Returns the items of a comma-separated annotation.
+    public func items(of annotation: String) -> [String] { (annotations[annotation] ?? "").split(separator: ",").map(String.init) }
 }

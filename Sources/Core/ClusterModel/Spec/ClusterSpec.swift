@@ -385,6 +385,13 @@ public struct Taint: Codable, Sendable, Hashable {
 
     /// Whether the key and effect match. A node can have only one such taint, whatever its value.
     public func isSame(as other: Taint) -> Bool { key == other.key && effect == other.effect }
+
+    /// The taint as an item of a node's `spec.taints`.
+    public var json: JSONValue {
+        var members: [String: JSONValue] = ["key": .string(key), "effect": .string(effect.rawValue)]
+        if let value { members["value"] = .string(value) }
+        return .object(members)
+    }
 }
 
 extension Taint: CustomStringConvertible {

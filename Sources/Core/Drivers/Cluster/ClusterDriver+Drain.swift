@@ -71,7 +71,7 @@ extension ClusterDriver {
             try await waitUntilPodsCanMove(from: wait, options)
             // A control plane node waits later, when it is removed from the API endpoint.
             let isExcludedFromLoadBalancers =
-                state.machines[name]?.role == .worker ? try await find(name, cluster)?.isExcludedFromLoadBalancers == true : false
+                state.machines[name]?.role == .worker ? try await cluster.node(name)?.isExcludedFromLoadBalancers == true : false
             let targets = TargetWait(isExcludedFromLoadBalancers ? cloud?.loadBalancerService : nil)
             try await targets.untilDraining(name, state: state, context: context)
             let hasKubelet = try await evict(from: wait, options)

@@ -24,7 +24,7 @@ extension ClusterDriver {
         while true {
             do {
                 let snapshot = try await RunContext.waiting { () -> NodeSnapshot? in
-                    guard let node = try await find(name, cluster) else { return nil }
+                    guard let node = try await cluster.node(name) else { return nil }
                     let pods = try await cluster.pods(onNode: name).filter(isEvicted)
                     return NodeSnapshot(
                         isReady: node.isReady, isCordoned: node.unschedulable, pods: pods,

@@ -12,7 +12,7 @@ extension ClusterDriver {
         let own = all.filter { $0["spec"]?["nodeName"]?.text == node }.compactMap { $0["metadata"]?["name"]?.text }
         guard !own.isEmpty else { return }
         let areDetached = try await context.pollUntilDone(every: .seconds(2), for: Self.detachment) {
-            guard try await find(node, cluster)?.isReady == true else { return nil }
+            guard try await cluster.node(node)?.isReady == true else { return nil }
             for name in own where try await cluster.get(path: "\(Self.attachments)/\(name)") != nil {
                 return "waiting for volumes to detach"
             }

@@ -122,7 +122,7 @@ public struct ClusterDriver: Driver {
         _ name: String, _ design: DesiredNode, cluster: any ClusterAccess, context: StepContext
     ) async throws -> StepOutcome {
         let state = await context.state()
-        let wasAdmitted = try await find(name, cluster).map { isAdmitted($0, design) } ?? false
+        let wasAdmitted = try await cluster.node(name).map { isAdmitted($0, design) } ?? false
         if try await observe(for: Self.registration, "registered", name, cluster: cluster, context: context, until: { _ in true }) == nil {
             context.progress("the node is not registered: restarting kubelet")
             _ = try? await machines.run(
@@ -214,14 +214,10 @@ public struct ClusterDriver: Driver {
         try await context.run.pollThenContinue(
             every: .milliseconds(250), for: .seconds(60), onTimeout: { context.progress("Kubernetes still taints the node: continuing") }
         ) {
-            let taints = try await find(name, cluster)?.taints ?? []
+            let taints = try await cluster.node(name)?.taints ?? []
             return taints.contains { $0.key == Taint.unreachableKey || $0.key == Taint.notReadyKey && $0.effect == .noSchedule }
                 ? nil : true
         }
-    }
-
-    func find(_ name: String, _ cluster: any ClusterAccess) async throws -> NodeObservation? {
-        try await cluster.node(name)
     }
 
     private func isAdmitted(_ node: NodeObservation, _ design: DesiredNode) -> Bool {
@@ -234,7 +230,7 @@ public struct ClusterDriver: Driver {
     ) async throws {
         let lines = ProgressOnChange(context.progress)
         let done = try await context.poll(every: .milliseconds(200), for: .seconds(30), acts: true, lines: lines) { _ -> Bool? in
-            guard let node = try await find(name, cluster), let patch = patch(node) else { return true }
+            guard let node = try await cluster.node(name), let patch = patch(node) else { return true }
             try await cluster.patchNode(name, patch)
             return true
         }
@@ -264,7 +260,7 @@ public struct ClusterDriver: Driver {
         until condition: @Sendable (NodeObservation) -> Bool
     ) async throws -> NodeObservation? {
         try await context.poll(every: .milliseconds(500), for: timeout) { lines -> NodeObservation? in
-            guard let node = try await find(name, cluster) else {
+            guard let node = try await cluster.node(name) else {
                 lines.report("waiting for the node to register")
                 return nil
             }

@@ -81,12 +81,5 @@ enum NodePatch {
         return .object(object)
     }
 
-    private static func taints(_ taints: [Taint]) -> JSONValue {
-        .array(
-            taints.map { taint in
-                var object: [String: JSONValue] = ["key": .string(taint.key), "effect": .string(taint.effect.rawValue)]
-                if let value = taint.value { object["value"] = .string(value) }
-                return .object(object)
-            })
-    }
+    private static func taints(_ taints: [Taint]) -> JSONValue { .array(taints.map(\.json)) }
 }

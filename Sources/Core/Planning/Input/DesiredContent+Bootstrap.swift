@@ -74,9 +74,7 @@ extension DesiredContent {
     }
 
     public static func mountsCNIConfiguration(_ object: JSONValue) -> Bool {
-        guard case .array(let volumes)? = object["spec"]?["template"]?["spec"]?["volumes"] else { return false }
-        return volumes.contains { volume in
-            if case .string(let path)? = volume["hostPath"]?["path"] { path.hasPrefix("/etc/cni") } else { false }
-        }
+        let volumes = object["spec"]?["template"]?["spec"]?["volumes"]?.elements ?? []
+        return volumes.contains { $0["hostPath"]?["path"]?.text?.hasPrefix("/etc/cni") == true }
     }
 }

@@ -89,12 +89,12 @@ extension NodeObservation {
     fileprivate func planningView(wanted: DesiredNode?) -> NodeObservation {
         let recorded = [DesiredNode.labelsAnnotation, DesiredNode.taintsAnnotation]
         let byHand = wanted.map { customMetadata(besides: $0) } ?? CustomNodeMetadata()
-        let listed = words(DesiredNode.labelsAnnotation)
+        let listed = items(of: DesiredNode.labelsAnnotation)
         let ownLabels = labels.filter { wanted?.labels[$0.key] != nil || byHand.labels[$0.key] != nil || listed.contains($0.key) }
         var ownTaints = taints
         if !taints.isEmpty {
             let known: [Taint] = (wanted?.taints ?? []) + [DesiredNode.startupTaint, DesiredNode.leavingTaint] + byHand.taints
-            let texts = Set(known.map(\.description) + words(DesiredNode.taintsAnnotation))
+            let texts = Set(known.map(\.description) + items(of: DesiredNode.taintsAnnotation))
             ownTaints.removeAll { !texts.contains($0.description) }
         }
         var facts = NodeObservation(
@@ -107,6 +107,4 @@ extension NodeObservation {
         if isExcludedFromLoadBalancers { facts.labels[DesiredNode.excludeFromLoadBalancersLabel] = DesiredNode.leavingValue }
         return facts
     }
-
-    private func words(_ annotation: String) -> [String] { (annotations[annotation] ?? "").split(separator: ",").map(String.init) }
 }

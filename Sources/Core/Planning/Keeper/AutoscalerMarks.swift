@@ -36,11 +36,7 @@ public enum AutoscalerMarks {
             metadata["annotations"] = .object([protection: "true", protectionEnd: .string(end.formatted(.iso8601))])
         }
         if node.taints.contains(where: { $0.key == taint }) {
-            let others: [JSONValue] = node.taints.filter { $0.key != taint }.map { other in
-                var members: [String: JSONValue] = ["key": .string(other.key), "effect": .string(other.effect.rawValue)]
-                if let value = other.value { members["value"] = .string(value) }
-                return .object(members)
-            }
+            let others = node.taints.filter { $0.key != taint }.map(\.json)
             patch["spec"] = .object(["taints": .array(others), "unschedulable": false])
         }
         guard !patch.isEmpty || !metadata.isEmpty else { return nil }

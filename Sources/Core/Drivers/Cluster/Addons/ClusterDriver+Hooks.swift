@@ -21,7 +21,7 @@ extension ClusterDriver {
                 try await cluster.apply(hook.object)
                 continue
             }
-            let object = hook.object.annotated(Self.annotation, digest)
+            let object = hook.object.merging(["metadata": ["annotations": .object([Self.annotation: .string(digest)])]])
             let there = try await cluster.get(object)
             if there?["metadata"]?["annotations"]?[Self.annotation]?.text != digest || there.map(HookProgress.init) == .failed {
                 if there != nil {
@@ -90,17 +90,5 @@ private enum HookProgress {
         self =
             status?["phase"] == "Succeeded" || has("Complete")
             ? .succeeded : status?["phase"] == "Failed" || has("Failed") ? .failed : .runs
-    }
-}
-
-extension JSONValue {
-    fileprivate func annotated(_ name: String, _ value: String) -> JSONValue {
-        var members = members
-        var metadata = members["metadata"]?.members ?? [:]
-        var annotations = metadata["annotations"]?.members ?? [:]
-        annotations[name] = .string(value)
-        metadata["annotations"] = .object(annotations)
-        members["metadata"] = .object(metadata)
-        return .object(members)
     }
 }
