@@ -16,8 +16,7 @@ extension SpecField {
             read: { reader, entry, root in
                 guard let entries = reader.list(entry, example: "\(key): [\(example)]") else { return }
                 reader.record(valueAt: entry.path)
-                var items: [Item] = []
-                for line in entries {
+                root[keyPath: path] = entries.map { line in
                     // An unreadable item stays blank, so that the other items keep their indices.
                     var value = blank
                     if line.node.scalar != nil, let first = fields.first {
@@ -25,9 +24,8 @@ extension SpecField {
                     } else {
                         _ = reader.read(fields, of: line, example: "{address: \(example)}", into: &value)
                     }
-                    items.append(value)
+                    return value
                 }
-                root[keyPath: path] = items
             },
             write: { root, _ in
                 guard let items = root[keyPath: path] else { return nil }

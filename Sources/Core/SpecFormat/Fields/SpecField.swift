@@ -210,12 +210,10 @@ extension SpecReader {
     fileprivate mutating func items<Item>(_ fields: [SpecField<Item>], of entry: Entry, blank: Item, example: String) -> [Item]? {
         guard let entries = list(entry, example: "\(entry.path.lastField ?? ""): [\(example)]") else { return nil }
         record(valueAt: entry.path)
-        var items: [Item] = []
-        for entry in entries {
+        return entries.map { entry in
             var item = blank
             _ = read(fields, of: entry, example: example, into: &item)
-            items.append(item)
+            return item
         }
-        return items
     }
 }

@@ -45,9 +45,7 @@ public struct SpecDiagnostics: Error, Sendable, Equatable {
     /// The cluster that the rules were checked against, or nil if reading failed earlier.
     var cluster: Cluster?
 
-    public init(_ diagnostics: [Diagnostic]) { self.diagnostics = diagnostics }
-
-    init(_ diagnostics: [Diagnostic], of cluster: Cluster) {
+    public init(_ diagnostics: [Diagnostic], of cluster: Cluster? = nil) {
         self.diagnostics = diagnostics
         self.cluster = cluster
     }

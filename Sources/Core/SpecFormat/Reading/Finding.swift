@@ -76,20 +76,11 @@ struct FindingLocator {
     /// Returns the value's position, or that of the key of the nearest enclosing field in the file.
     private func mark(for path: FieldPath) -> SourceMark? {
         if let own = marks[path] { return own.value ?? own.key }
-        var next = path.parent
-        while let place = next {
-            if let around = marks[place] { return around.key ?? around.value }
-            next = place.parent
-        }
-        return nil
+        let around = sequence(first: path, next: \.parent).compactMap { marks[$0] }.first
+        return around?.key ?? around?.value
     }
 
     private func flag(for path: FieldPath) -> String? {
-        var next: FieldPath? = path
-        while let place = next {
-            if let flag = flags[place] { return flag }
-            next = place.parent
-        }
-        return nil
+        sequence(first: path, next: \.parent).compactMap { flags[$0] }.first
     }
 }

@@ -210,8 +210,7 @@ struct SpecReader {
 
     // MARK: Lists
 
-    mutating func list(_ entry: Entry?, example: String? = nil) -> [Entry]? {
-        guard let entry else { return nil }
+    mutating func list(_ entry: Entry, example: String? = nil) -> [Entry]? {
         guard let sequence = entry.node.sequence else {
             var suggestion = example
             if let scalar = entry.node.scalar, example == nil {
@@ -230,20 +229,12 @@ struct SpecReader {
     }
 
     /// Reads a list of strings. Unreadable items become empty strings, so that the other items keep their indices.
-    mutating func texts(inListOf entry: Entry?) -> [String]? {
-        guard let items = list(entry) else { return nil }
-        var texts: [String] = []
-        for item in items { texts.append(text(item) ?? "") }
-        return texts
+    mutating func texts(inListOf entry: Entry) -> [String]? {
+        list(entry)?.map { text($0) ?? "" }
     }
 
-    mutating func ranges(inListOf entry: Entry?) -> [IPv4CIDR]? {
-        guard let items = list(entry) else { return nil }
-        var ranges: [IPv4CIDR] = []
-        for item in items {
-            if let range = range(item) { ranges.append(range) }
-        }
-        return ranges
+    mutating func ranges(inListOf entry: Entry) -> [IPv4CIDR]? {
+        list(entry)?.compactMap { value($0, parse: { IPv4CIDR($0) }, explain: SpecTextProblem.range) }
     }
 
     // MARK: Scalars
@@ -259,8 +250,7 @@ struct SpecReader {
         return scalar.string
     }
 
-    mutating func integer(_ entry: Entry?) -> Int? {
-        guard let entry else { return nil }
+    mutating func integer(_ entry: Entry) -> Int? {
         guard let scalar = entry.node.scalar else {
             wrongType(entry, expected: "a whole number")
             return nil
@@ -291,8 +281,7 @@ struct SpecReader {
         return nil
     }
 
-    mutating func flag(_ entry: Entry?) -> Bool? {
-        guard let entry else { return nil }
+    mutating func flag(_ entry: Entry) -> Bool? {
         guard let scalar = entry.node.scalar else {
             wrongType(entry, expected: "true or false")
             return nil
@@ -323,10 +312,6 @@ struct SpecReader {
         let problem = explain(text)
         report(entry.path, problem.message, suggestion: problem.suggestion)
         return nil
-    }
-
-    private mutating func range(_ entry: Entry?) -> IPv4CIDR? {
-        value(entry, parse: { IPv4CIDR($0) }, explain: SpecTextProblem.range)
     }
 }
 
