@@ -1,12 +1,8 @@
-import Bootstrap
 public import ClusterModel
-import Drivers
 public import Engine
 public import Foundation
 import Operations
-import PKI
 public import SimulatedCloud
-import StateStore
 import Synchronization
 
 /// Applies a plan to a simulated cloud in virtual time. Uses the real engine and drivers, and stores nothing.

@@ -1,6 +1,5 @@
 import ClusterModel
 import Foundation
-import Planning
 import Synchronization
 
 /// Waits for the replacements of the pods that a step has ended.

@@ -1,6 +1,5 @@
 import ClusterModel
 import Planning
-import StateStore
 
 extension ClusterSession {
     /// Observes and plans a keeper's repair. Skips spare hosts that can't be claimed, because no operator is there to fix them.

@@ -1,6 +1,5 @@
 public import ClusterModel
 import Foundation
-import Planning
 public import StateStore
 import Synchronization
 

@@ -1,8 +1,5 @@
 import ClusterModel
-import Engine
-import PlanAudit
 import Planning
-import StateStore
 
 /// Deletes the stale nodes that a command couldn't see because the API was down.
 extension Phases {

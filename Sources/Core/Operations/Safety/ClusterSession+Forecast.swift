@@ -1,7 +1,6 @@
 import ClusterModel
 import Drivers
 import Planning
-import StateStore
 
 /// Adds the expected outages to a plan.
 extension ClusterSession {

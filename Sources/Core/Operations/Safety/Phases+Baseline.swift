@@ -2,7 +2,6 @@ import ClusterModel
 import Drivers
 import Foundation
 import Planning
-import StateStore
 
 /// Holds every command to the baseline of an unfinished change.
 extension Phases {

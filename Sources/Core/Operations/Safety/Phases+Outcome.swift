@@ -3,7 +3,6 @@ import Drivers
 import Engine
 import PKI
 import Planning
-import StateStore
 
 /// The check that a command has done to the machines what it promised.
 extension Phases {

@@ -1,7 +1,5 @@
 import ClusterModel
-import Drivers
 import Planning
-import StateStore
 
 /// The checks that what a command has set up also works.
 extension Phases {

@@ -1,7 +1,6 @@
 import ClusterModel
 import PlanAudit
 import Planning
-import StateStore
 
 /// A plan that may be applied, with what its guards need. Only this file can create one, and `ClusterSession.run` accepts nothing else.
 struct ReviewedPlan: Sendable {

@@ -2,7 +2,6 @@ import ClusterModel
 import Drivers
 import PKI
 import Planning
-import StateStore
 
 /// The checks that the steps of one run pass through. None has a default.
 package struct RunGuards: Sendable {

@@ -3,7 +3,6 @@ import Drivers
 import PKI
 import PlanAudit
 import Planning
-import StateStore
 
 // Every command that changes a cluster passes through these four stages in order, and so do the keeper's repairs. A preview ends after
 // the second. docs/dev/safety.md explains each check.

@@ -1,7 +1,5 @@
 import ClusterModel
-import Planning
 import SpecFormat
-import StateStore
 
 /// A saved plan whose spec has been stored. A cluster can return to the state that a plan was created for, so only this record tells
 /// a rerun from a first run.

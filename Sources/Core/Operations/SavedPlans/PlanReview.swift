@@ -1,6 +1,5 @@
 import ClusterModel
 import Planning
-import StateStore
 
 /// How far a saved plan with limits has come. `ClusterNotes` keeps it for the plan that was started last.
 struct PlanProgress: Codable, Equatable, Sendable {

@@ -1,6 +1,5 @@
 import ClusterModel
 import Planning
-import StateStore
 
 /// Finds out from the store whether machines differ from the spec. A command's own plan doesn't show that, because most commands leave
 /// some changes to others.

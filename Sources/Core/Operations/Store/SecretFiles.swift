@@ -4,7 +4,6 @@ public import ClusterModel
 import Drivers
 import Foundation
 import PKI
-import Planning
 import StateStore
 
 /// Stores the content of secret files and the objects of stored manifests with the cluster's secrets. Content is saved before the stored

@@ -1,4 +1,3 @@
-import Bootstrap
 public import ClusterModel
 
 /// Detects a loss of quorum that the state can't explain.

@@ -1,5 +1,4 @@
 public import Addons
-import Bootstrap
 public import ClusterModel
 
 /// Decides which objects in the cluster belong to an add-on. Objects are read right before they are changed or deleted.

@@ -1,5 +1,4 @@
 import Addons
-import Bootstrap
 import ClusterModel
 import Foundation
 

@@ -1,7 +1,5 @@
 public import ClusterModel
-import Drivers
 import Engine
-import PlanAudit
 import Planning
 import StateStore
 

@@ -1,5 +1,4 @@
 public import ClusterModel
-import StateStore
 
 /// Loads images onto all current and future nodes. The store keeps the archives, and the spec lists the images.
 public struct LoadImages: Sendable {

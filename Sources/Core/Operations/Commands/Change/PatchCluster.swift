@@ -1,9 +1,7 @@
 import Bootstrap
 public import ClusterModel
 import Drivers
-import Engine
 public import Planning
-import StateStore
 
 /// Updates the operating system of a cluster's machines, one at a time.
 public struct PatchCluster: Sendable {

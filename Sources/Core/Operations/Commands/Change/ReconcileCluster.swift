@@ -1,6 +1,5 @@
 public import ClusterModel
 import Planning
-import StateStore
 
 /// Makes a cluster match its spec with a repair, an update and a rolling update, each planned from a fresh observation.
 public struct ReconcileCluster: Sendable {

@@ -1,6 +1,5 @@
 public import ClusterModel
 public import Planning
-import StateStore
 
 /// Replaces, without downtime, the machines that differ from the spec in ways that can't be changed in place.
 public struct RollCluster: Sendable {

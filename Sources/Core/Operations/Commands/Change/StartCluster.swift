@@ -1,6 +1,5 @@
 public import ClusterModel
 import Planning
-import StateStore
 
 /// Starts a cluster's existing machines and their services. Never creates or deletes machines, whatever the spec says.
 public struct StartCluster: Sendable {

@@ -1,6 +1,5 @@
 public import ClusterModel
 import Planning
-import StateStore
 
 /// Stops a cluster's machines and keeps everything else, for a later `StartCluster`.
 public struct StopCluster: Sendable {

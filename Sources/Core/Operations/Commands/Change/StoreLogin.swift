@@ -1,6 +1,5 @@
 public import ClusterModel
 import PKI
-import Planning
 import StateStore
 
 /// Gives a cluster's machines the credentials for a registry or for the backups' bucket. They are stored only in the cluster's secrets.

@@ -2,7 +2,6 @@ public import ClusterModel
 import Drivers
 import PKI
 public import Planning
-import StateStore
 
 /// Makes the cluster match its spec, except that it never replaces running machines. Starts stopped machines.
 public struct UpdateCluster: Sendable {

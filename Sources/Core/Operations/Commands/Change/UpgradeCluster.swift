@@ -1,7 +1,5 @@
 public import ClusterModel
-import Drivers
 public import Planning
-import StateStore
 
 /// Upgrades a cluster one minor Kubernetes release at a time. Each step takes a backup, then rolls the control plane and the workers.
 public struct UpgradeCluster: Sendable {

@@ -4,7 +4,6 @@ import Drivers
 import Foundation
 public import PKI
 import Planning
-import StateStore
 
 /// Gives users access to a cluster: short-lived client certificates, and SSH logins to machines.
 public struct AdminAccess: Sendable {

@@ -2,7 +2,6 @@ import Addons
 import ClusterModel
 import Drivers
 import Planning
-import StateStore
 
 extension Inspect {
     public struct AddonSummary: Codable, Sendable, Equatable {

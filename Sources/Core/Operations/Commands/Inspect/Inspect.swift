@@ -1,5 +1,4 @@
 public import ClusterModel
-import Drivers
 public import Foundation
 import SpecFormat
 import StateStore

@@ -1,6 +1,5 @@
 public import ClusterModel
 import PKI
-import StateStore
 
 /// Exports the data that users need to give IAM roles to pods. Read-only, and takes no lock.
 public struct PodRoles: Sendable {

@@ -1,6 +1,4 @@
-import Bootstrap
 import ClusterModel
-import Drivers
 import Foundation
 import PKI
 import Planning

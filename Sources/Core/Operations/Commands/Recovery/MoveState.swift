@@ -1,5 +1,4 @@
 import ClusterModel
-import Planning
 public import StateStore
 
 /// Moves a cluster's state, secrets, backups and loaded images to another store. Also updates the store tag on its network and machines, by

@@ -1,6 +1,5 @@
 import Bootstrap
 public import ClusterModel
-import Drivers
 import Foundation
 import PKI
 import Planning

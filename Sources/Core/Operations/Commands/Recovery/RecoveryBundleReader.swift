@@ -1,6 +1,5 @@
 import Bootstrap
 import ClusterModel
-import Drivers
 import Foundation
 import PKI
 

@@ -1,5 +1,4 @@
 public import ClusterModel
-import Drivers
 import Foundation
 import PKI
 import Planning

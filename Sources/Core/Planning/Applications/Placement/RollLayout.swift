@@ -1,4 +1,3 @@
-import Bootstrap
 import ClusterModel
 
 /// Every node that exists at some time during a plan, with the pods that it starts with. Pods and nodes are positions in its lists.

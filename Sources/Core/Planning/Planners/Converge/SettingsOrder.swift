@@ -1,4 +1,3 @@
-import Bootstrap
 import ClusterModel
 
 /// Orders changes of the user's settings and of component versions, so that a bad one reaches a single machine.
