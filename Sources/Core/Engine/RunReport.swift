@@ -1,17 +1,12 @@
 public import ClusterModel
 
 /// The result of a run.
-public struct RunReport: Sendable, Equatable {
+public struct RunReport: Sendable {
     /// The outcomes of completed steps, by step id.
     public var outcomes: [String: StepOutcome] = [:]
     /// The ids of steps that never started, or were only waiting when the run was interrupted.
     public var skipped: [String] = []
     public var errors: [SlipwayError] = []
-
-    public static func == (left: Self, right: Self) -> Bool {
-        left.outcomes == right.outcomes && left.skipped == right.skipped
-            && left.errors.map(\.description) == right.errors.map(\.description)
-    }
 
     public var changed: Int { outcomes.values.count { $0 == .changed } }
 

@@ -1,7 +1,7 @@
 import ClusterModel
 
 /// The bastions to keep, create and delete. A cluster has one if its spec asks for it, and two during a replacement.
-struct BastionChanges: Equatable {
+struct BastionChanges {
     /// The existing bastions that stay for now, including the old one of a swap.
     private(set) var kept: [MachineSituation] = []
     /// The bastions to create.
@@ -61,12 +61,6 @@ struct BastionChanges: Equatable {
     }
 
     private static let replacement = Reason("bastion", old: "replaced")
-
-    static func == (left: Self, right: Self) -> Bool {
-        left.kept.map(\.design) == right.kept.map(\.design) && left.added == right.added
-            && left.leaving.map(\.entry) == right.leaving.map(\.entry) && left.swap?.old == right.swap?.old
-            && left.swap?.new == right.swap?.new && left.replaced?.entry == right.replaced?.entry && left.comesFirst == right.comesFirst
-    }
 }
 
 extension MachineSituation {

@@ -1,7 +1,7 @@
 import ClusterModel
 
 /// The control plane machines to keep, create and delete, in order.
-struct ControlPlaneChanges: Equatable {
+struct ControlPlaneChanges {
     /// The existing machines that stay for now, including the old machines of `swaps`, which serve until they are replaced.
     private(set) var kept: [DesiredMachine] = []
     /// The machines to create.

@@ -1,7 +1,7 @@
 import ClusterModel
 
 /// The machines that the cluster should have, except for control plane replacements, which are created one at a time.
-struct Fleet: Equatable {
+struct Fleet {
     var machines: [DesiredMachine]
     /// The changes to each worker pool, including pools that are being removed.
     var poolChanges: [PoolChanges]

@@ -1,7 +1,7 @@
 import ClusterModel
 
 /// An in-place change to a machine. Without a new size or release, the machine is only drained and its services are restarted.
-struct InPlaceChange: Equatable {
+struct InPlaceChange {
     /// The point at which the change can be made.
     enum Turn {
         case now

@@ -1,7 +1,7 @@
 public import ClusterModel
 
 /// A machine that differs from its pool's spec.
-struct Outdated: Equatable {
+struct Outdated {
     var name: String
     var reason: Reason
     /// Whether it differs only by being the on-demand fallback of a spot pool. The spec allows that, so nothing waits for its replacement.

@@ -1,7 +1,7 @@
 import ClusterModel
 
 /// The machines of a worker pool to keep, create and delete, in order.
-struct PoolChanges: Equatable {
+struct PoolChanges {
     let pool: String
     /// Whether the pool is in the spec. If not, its machines can only be started, because their desired content is unknown.
     let isInSpec: Bool
@@ -41,11 +41,6 @@ struct PoolChanges: Equatable {
     /// All machines that exist once the plan is applied, including old ones that stay for now.
     var machines: [DesiredMachine] { kept + added + swaps.map(\.new) }
 
-    static func == (left: Self, right: Self) -> Bool {
-        left.machines == right.machines && left.lost == right.lost && left.leaving == right.leaving && left.swaps == right.swaps
-            && left.changes == right.changes
-    }
-
     /// - Parameter spec: The pool's spec, or nil if the pool was removed, in which case all its machines are deleted.
     /// - Throws: `.unreachable` if a machine's status is unknown, `.refused` if the budget allows no progress, or `.invalidSpec` if the pod
     ///   range is exhausted.
@@ -75,7 +70,7 @@ struct PoolChanges: Equatable {
         removeUnneeded(from: &members, input: input)
         if scope.removes {
             let moving = removeUnlisted(from: &members, input: input, ranges: &ranges)
-            removeSurplus(from: &members, formerCount: all.count, spec: spec, input: input, scope: scope, ranges: &ranges)
+            removeSurplus(from: &members, formerCount: all.count, spec: spec, scope: scope, ranges: &ranges)
             members += moving
         } else {
             members.removeAll { input.isAbandoned($0.entry) }
@@ -105,7 +100,7 @@ struct PoolChanges: Equatable {
 
     /// Retires the machines above the pool's count.
     private mutating func removeSurplus(
-        from members: inout [Member], formerCount: Int, spec: PoolSpec?, input: PlanningInput, scope: ChangeScope, ranges: inout PodRanges
+        from members: inout [Member], formerCount: Int, spec: PoolSpec?, scope: ChangeScope, ranges: inout PodRanges
     ) {
         guard members.count > count || spec?.scales == true else { return }
         let names = Set(members.map(\.entry.name))

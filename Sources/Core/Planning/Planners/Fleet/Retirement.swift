@@ -1,7 +1,7 @@
 import ClusterModel
 
 /// A machine that is taken out of service.
-struct Retirement: Equatable {
+struct Retirement {
     /// The first thing that happens to the machine.
     enum Method: Equatable {
         case drain
@@ -30,7 +30,7 @@ struct Retirement: Equatable {
 }
 
 /// A machine and its replacement.
-struct Swap: Equatable {
+struct Swap {
     enum Style: Equatable {
         /// The new machine is admitted before the old one is removed.
         case surge
