@@ -152,8 +152,7 @@ public struct StateRebuild: Sendable {
         let shared: [String] = first.filter { url in servers.allSatisfy { $0.issuers?.contains(url) == true } }
         let all: [String] = settled + shared + [TokenIssuer.inCluster]
         var stored = state.issuerRecord
-        stored.accepted = []
-        for url in all where !stored.accepted.contains(url) { stored.accepted.append(url) }
+        stored.accepted = all.uniqued()
         // The next plan records where the spec's issuer is published.
         let own: String? = TokenIssuer(state.desired.spec, uid: state.uid)?.url
         stored.providers = stored.accepted.filter { $0 != TokenIssuer.inCluster && $0 != own }

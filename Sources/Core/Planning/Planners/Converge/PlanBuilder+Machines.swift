@@ -45,12 +45,17 @@ extension PlanBuilder {
     /// Deletes the route and then the machine, so that no traffic goes to a deleted machine. Does so even if the route wasn't observed,
     /// because a cloud may keep but hide a route to a lost machine.
     @discardableResult
-    func removeMachine(_ entry: MachineEntry, of fleet: FleetSituation, after: [String], reason: Reason) -> String {
+    func removeMachine(
+        _ entry: MachineEntry, of fleet: FleetSituation, after: [String], takes: [Token] = [], gives: [Token] = [], reason: Reason
+    ) -> String {
         var before = after
+        // If the state is an older copy, the range may now belong to another machine.
         if fleet.input.otherMachine(at: entry.podCIDR, than: entry.name) == nil {
             before = [add(Address(.route, entry.name), .cloud(.deleteRoute(podCIDR: entry.podCIDR)), after: before, reason: reason)]
         }
-        return add(Address(.machine, entry.name), .cloud(.deleteMachine), after: before, guards: [.ownership], reason: reason)
+        return add(
+            Address(.machine, entry.name), .cloud(.deleteMachine), after: before, takes: takes, gives: gives, guards: [.ownership],
+            reason: reason)
     }
 }
 

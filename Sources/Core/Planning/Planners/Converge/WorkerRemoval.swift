@@ -42,15 +42,7 @@ struct WorkerRemoval {
         case .unlist: break
         }
         let unlisted = builder.add(node, .cluster(.deleteNode), after: before + apiReady, takes: taken(), reason: machine.reason)
-        // If the state is an older copy, the range may now belong to another machine.
-        let isOwn = fleet.input.otherMachine(at: machine.entry.podCIDR, than: name) == nil
-        before = [unlisted] + (isNodeFirst ? after : [])
-        if isOwn {
-            let action = Action.cloud(.deleteRoute(podCIDR: machine.entry.podCIDR))
-            before = [builder.add(Address(.route, name), action, after: before, reason: machine.reason)]
-        }
-        return builder.add(
-            Address(.machine, name), .cloud(.deleteMachine), after: before, takes: takes, gives: gives, guards: [.ownership],
-            reason: machine.reason)
+        return builder.removeMachine(
+            machine.entry, of: fleet, after: [unlisted] + (isNodeFirst ? after : []), takes: takes, gives: gives, reason: machine.reason)
     }
 }

@@ -281,8 +281,7 @@ struct PoolChanges {
 
     /// Interleaves the machines by zone, so that no zone loses all its old machines at once.
     private static func zoneByZone(_ chosen: [(Member, Reason)]) -> [(Member, Reason)] {
-        var zones: [String: [(Member, Reason)]] = [:]
-        for item in chosen { zones[item.0.entry.zone, default: []].append(item) }
+        let zones = Dictionary(grouping: chosen, by: \.0.entry.zone)
         let order = zones.keys.sorted()
         let longest = zones.values.map(\.count).max() ?? 0
         return (0..<longest).flatMap { turn in
