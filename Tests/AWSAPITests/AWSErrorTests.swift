@@ -1,5 +1,6 @@
 import ClusterModel
 import Foundation
+import TestSupport
 import Testing
 
 @testable import AWSAPI
@@ -67,7 +68,7 @@ import Testing
         #expect(denial.permission == permission && denial.principal == principal)
         #expect(denial.resource == resource && denial.reason == reason)
         let shown = error.error(doing: "x")
-        #expect(shown.hint == hint && shown.code == .unreachable && shown.retry == .permanent)
+        #expect(shown.hint?.text == hint && shown.code == .unreachable && shown.retry == .permanent)
         #expect(!shown.cause.contains("Encoded"))
         #expect(shown.log.isEmpty == !message.contains("Encoded"))
     }

@@ -35,7 +35,7 @@ import Testing
         let thrown = await #expect(throws: AWSError.self) { try await account.send(DescribeVpcs()) }
         let error = try #require(thrown)
         #expect(error.code == "AuthFailure")
-        return error.error(doing: "x").hint ?? ""
+        return error.error(doing: "x").hint?.text ?? ""
     }
 
     @Test func disabledRegionIsNamed() async throws {

@@ -127,7 +127,7 @@ import Testing
             let error = try #require(thrown)
             #expect(error.cause.contains("expired at 2027-01-15T07:00:00Z") && error.cause.hasSuffix(cause))
             #expect(!error.cause.contains("REFRESH"))
-            #expect(error.hint == hint)
+            #expect(error.hint?.text == hint)
             let retry: SlipwayError.Retry = status == 500 ? .transient : .permanent
             #expect(error.retry == retry)
             #expect(try home.cached() == old)
@@ -207,7 +207,7 @@ import Testing
     func failedLoginRenewalGivesHint(_ code: String, _ hint: String) async throws {
         try await with("login", Self.login(until: "07:00:00"), renewal: Self.errorResponse(403, code)) { home in
             let error = await #expect(throws: SlipwayError.self) { try await home.credentials() }
-            #expect(error?.hint == hint)
+            #expect(error?.hint?.text == hint)
         }
     }
 

@@ -223,7 +223,7 @@ import Testing
             // The mirror doesn't have this release.
             let error = await failure { try await source.binary(NodeBinary(.containerd, "2.3.9", "ctr")) }
             #expect(error?.code == .unreachable && error?.cause.contains("containerd-static-2.3.9") == true, "\(error?.cause ?? "")")
-            #expect(error?.hint?.contains("slipway get assets --assets official") == true, "\(error?.hint ?? "")")
+            #expect(error?.hint?.contains("slipway get assets --assets official") == true, "\(error?.hint?.text ?? "")")
         }
         await remote.close()
         let better = "containerd-static-2.3.8-linux-amd64.tar.gz"
@@ -289,7 +289,7 @@ import Testing
             #expect(error?.code == .unreachable && error?.retry == .permanent)
             #expect(error?.doing == "getting kubelet 1.20.77 from official")
             #expect(error?.cause == "\(server.url)/kubernetes/v1.20.77/bin/linux/amd64/kubelet.sha256: 404 Not Found")
-            #expect(error?.hint?.contains("(stable-1.20.txt) is v1.20.15") == true, "\(error?.hint ?? "")")
+            #expect(error?.hint?.contains("(stable-1.20.txt) is v1.20.15") == true, "\(error?.hint?.text ?? "")")
             #expect(server.count("/kubernetes/v1.20.77/bin/linux/amd64/kubelet.sha256") == 1)
         }
         let noEtcd: @Sendable (LoopbackServer.Request) -> LoopbackServer.Response? = { $0.path.hasPrefix("/etcd/") ? .missing : nil }

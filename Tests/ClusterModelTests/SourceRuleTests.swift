@@ -55,12 +55,32 @@ import Testing
         #expect(found.map { "\($0.file): \($0.text)" } == [])
     }
 
+    /// `Invocation` can't add the store's options to a command that is only text.
+    @Test func suggestedCommandsAreValues() throws {
+        let verbs = "apply|backup|create|delete|edit|export|get|load|login|patch|plan|reconcile|restore|rolling-update|rotate|serve|set|ssh"
+        let found = try Self.lines(matching: #"^[^/]*"[^"]*slipway (\#(verbs)|start|state|stop|update|upgrade|validate) [a-z -]*\\\("#)
+        // The progress of a step is printed as it is.
+        #expect(found.map(\.file) == ["MachineDriver+APIRoutes.swift"], "\(found)")
+    }
+
+    @Test func nothingSearchesSlipwaysOwnMessages() throws {
+        let search = #"[?)]*\.(contains|has(Prefix|Suffix)|split|(firstR|r)ange|(first|whole)Match|matches|replacing|components)\b"#
+        #expect(try Self.lines(matching: #"\b([hH]int|remedy|suggestion|advice|warning|doing)\??(\.text)?"# + search).map(\.text) == [])
+        let fromOtherPrograms: Set = [
+            "APIHealth+Progress", "ExplainedPods", "ProbeRules+Symptoms", "ProbeRules+Traffic", "YAMLSyntaxProblem",
+        ]
+        // The logs of earlier runs have nothing but text.
+        let fromLogs: Set = ["Redactor+Settings", "RunSummary"]
+        let found = try Self.lines(matching: #"\b(cause|message|detail|reason\.(old|new))"# + search, in: ["Sources/Core"])
+        #expect(Set(found.map { String($0.file.dropLast(".swift".count)) }) == fromOtherPrograms.union(fromLogs))
+    }
+
     @Test func pathsAndURLsInHintsAreQuoted() throws {
         let options =
             #"(--(state|assets|mirror|profile|kubeconfig|out|ssh-key|(key-|password-|passphrase-)?file)|move .* --to|chmod 600) \\\("#
         let found = try Self.lines(matching: options)
         #expect(found.count > 10)
-        #expect(found.filter { !$0.text.contains(#"\(command: "#) }.map(\.text) == [])
+        #expect(found.filter { !$0.text.contains(#"\(command: "#) && !$0.text.contains(#"\(slipway: "#) }.map(\.text) == [])
     }
 
     @Test func everyProgramInAHintIsKeptOnOneLine() throws {

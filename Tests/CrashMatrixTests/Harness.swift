@@ -154,7 +154,7 @@ struct Harness: Sendable {
             return []
         }
         let report = try await ValidateCluster(context())(name)
-        let isReported = !report.isHealthy || report.warnings.contains { ["unfinished", "pending-roll"].contains($0.name) }
+        let isReported = !report.isHealthy || report.warnings.contains { [.unfinished, .pendingRoll].contains($0.name) }
         return isReported ? [] : ["validate doesn't mention \(work.title)"]
     }
 

@@ -68,7 +68,7 @@ struct HostsClusterTests {
     private func expectFaultsReported(_ cluster: HostsCluster) async throws {
         let mock = cluster.mock
         try writeSpec(of: cluster, workers: [.w1, .w2, .w3], unpinned: .w3)
-        let remedies = try await cluster.expectFinding("login", at: .w3).map(\.remedy)
+        let remedies = try await cluster.expectFinding("login", at: .w3).map(\.remedy.text)
         let line = "hostKey: \"\(try mock.fingerprint(.w3))\""
         try check(remedies.contains { $0.contains(line) }, "no remedy has the line to paste: \(remedies)")
 

@@ -93,7 +93,7 @@ private struct HostsMaintenance {
         }
         try await firewalls.openUFW(on: .cp1)
 
-        let remedy = try report.expectErrors(of: "firewall", at: .w2).map(\.remedy).joined()
+        let remedy = try report.expectErrors(of: "firewall", at: .w2).map(\.remedy.text).joined()
         let lines = try unwrap(remedy.firstMatch(of: /forward chains: (.+); and to forward: (.+)/), "nothing to paste is in: \(remedy)")
         try await firewalls.loadNftables(on: .w2, both: String(lines.1), forward: String(lines.2))
         try await cluster.slipway("validate", "hosts", "-f", cluster.specFile).expect(0)

@@ -51,7 +51,8 @@ struct HostsSystemsTests {
         let ports = try report.expectErrors(of: "reach", at: .w3)
         #expect(links.map(\.cause) == ["firewalld would drop the packets of pods"])
         for finding in links + ports {
-            let line = try unwrap(finding.remedy.firstMatch(of: /for how in .+/), "nothing to paste is in: \(finding.remedy)").output
+            let line = try unwrap(finding.remedy.text.firstMatch(of: /for how in .+/), "nothing to paste is in: \(finding.remedy.text)")
+                .output
             try await cluster.mock.on(.w3, String(line))
         }
         try await cluster.slipway("validate", "hosts", "-f", cluster.specFile).expect(0)

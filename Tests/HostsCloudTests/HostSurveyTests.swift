@@ -66,7 +66,7 @@ import Testing
             if let survey, text.hasPrefix("receipt ") { #expect(survey.claimFile != nil, "round \(round)") }
             let facts = HostInspection(text, survey: survey ?? blank, asked: 0...10)
             let rules = HostRules(host: Sample.host(1), role: .controlPlane, inventory: HostInventory(), facts: facts, architecture: nil)
-            let withoutRemedy = rules.findings.filter { $0.remedy.isEmpty }
+            let withoutRemedy = rules.findings.filter { $0.remedy.text.isEmpty }
             #expect(withoutRemedy.isEmpty, "round \(round)")
             let malformed = KnownHosts("host \(text)", file: "known").keys(for: ["host"]).filter { $0.fingerprint.count != 50 }
             #expect(malformed.isEmpty, "round \(round)")

@@ -31,15 +31,15 @@ final class HostsHarness: Sendable {
         let found = HostInventory((desired ?? known.desired).spec, state: known)
         var inventory = try #require(found)
         inventory.forgetsUnreachableHosts = forgetting
-        return HostsCloud(inventory, logins: HostLogins(ssh: hosts, localUser: Sample.localUser())) { text in
-            self.messageLog.withLock { $0.append(text) }
+        return HostsCloud(inventory, logins: HostLogins(ssh: hosts, localUser: Sample.localUser())) { advice in
+            self.messageLog.withLock { $0.append(advice.text) }
         }
     }
 
     /// Returns the cloud that a create uses before any state is stored.
     func cloud(forNew cluster: Cluster) throws -> HostsCloud {
-        HostsCloud(try #require(HostInventory(cluster.spec)), logins: HostLogins(ssh: hosts, localUser: Sample.localUser())) { text in
-            self.messageLog.withLock { $0.append(text) }
+        HostsCloud(try #require(HostInventory(cluster.spec)), logins: HostLogins(ssh: hosts, localUser: Sample.localUser())) { advice in
+            self.messageLog.withLock { $0.append(advice.text) }
         }
     }
 

@@ -81,8 +81,8 @@ import Testing
             Sample.address(4): "zone a;b\n",
         ]
         let found = ReachProbe(peers: [], tunnel: TunnelSpec()).findings(outputs)
-        let firewalld: String = found[Sample.address(3)]?.first?.remedy ?? ""
-        let other: String = found[Sample.address(4)]?.first?.remedy ?? ""
+        let firewalld: String = found[Sample.address(3)]?.first?.remedy.text ?? ""
+        let other: String = found[Sample.address(4)]?.first?.remedy.text ?? ""
         #expect(firewalld.contains("firewall-cmd $how --zone=work "))
         for network in ["192.0.2.0/24", "198.51.100.0/24"] {
             let rules = firewalld.components(separatedBy: "source address=\(network) port port=8472 protocol=udp accept").count - 1

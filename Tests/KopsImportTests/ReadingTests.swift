@@ -1,6 +1,7 @@
 import ClusterModel
 import Foundation
 import KopsImport
+import TestSupport
 import Testing
 
 @Suite struct ReadingTests {

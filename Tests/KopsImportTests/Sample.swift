@@ -3,6 +3,7 @@ import ClusterModel
 import Foundation
 import KopsImport
 import SpecFormat
+import TestSupport
 import Testing
 
 /// A small kops cluster. Each string is the body of a YAML mapping, whose keys override those in the object's `spec`.

@@ -1,6 +1,7 @@
 import ClusterModel
 import Foundation
 import KubernetesAPI
+import TestSupport
 import Testing
 
 /// Tests how the client handles error responses.

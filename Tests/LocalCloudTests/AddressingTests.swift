@@ -71,7 +71,7 @@ import Testing
         func hint(_ used: [UsedRange]) -> String? {
             let error = #expect(throws: SlipwayError.self) { try RangeChoice.check(own, used: used, isAssigned: true) }
             #expect(error?.code == .refused)
-            return error?.hint
+            return error?.hint?.text
         }
         let vpn = UsedRange(cidr: try cidr("10.1.0.0/16"), by: "a route over tun0", link: "tun0")
         let other = UsedRange(cidr: own, by: "an address of slw0011aabb", link: "slw0011aabb")

@@ -1,6 +1,7 @@
 import ClusterModel
 import Crypto
 import Foundation
+import TestSupport
 import Testing
 
 @testable import PKI

@@ -66,5 +66,5 @@ func randomBytes(_ count: Int, seed: UInt64 = 1) -> [UInt8] {
 
 extension SlipwayError {
     /// All the text of the error that a user would see.
-    var fullText: String { ([description, hint ?? ""] + log).joined(separator: "\n") }
+    var fullText: String { ([description, hint?.text ?? ""] + log).joined(separator: "\n") }
 }

@@ -22,7 +22,7 @@ import Testing
         // MARK: Lost control plane
         AdviceCase(
             testDescription: "the only control plane machine is gone",
-            sources: [#"let restore = "slipway restore cluster"#, "or restore a backup: "], commands: ["restore cluster demo"]
+            sources: [#"let restore: Advice = "slipway restore cluster"#, "or restore a backup: "], commands: ["restore cluster demo"]
         ) { shell in
             await shell.expectSuccess("backup", "cluster", "demo")
             shell.simulator.with { $0.machines[controlPlane] = nil }
@@ -165,7 +165,7 @@ import Testing
         },
 
         AdviceCase(
-            testDescription: "the store is from before a delete and another create", sources: [#"--uid \(state.uid) --yes; then: "#],
+            testDescription: "the store is from before a delete and another create", sources: [#"--uid \(state.uid) --yes"); then: "#],
             commands: ["delete cluster demo --uid", "update cluster demo --recover"]
         ) { shell in
             while shell.clock.context.randomHex(8) != (try shell.uid) {}
@@ -223,7 +223,7 @@ import Testing
 
         // MARK: Machines and their data
         AdviceCase(
-            testDescription: "a machine does not answer", sources: ["let roll = \"slipway rolling-update"],
+            testDescription: "a machine does not answer", sources: ["let roll: Advice = \"slipway rolling-update"],
             commands: ["rolling-update cluster demo --machine \(worker) --yes"], end: .healthy(without: [worker])
         ) { shell in
             shell.simulator.machine(worker) { $0.hangs = true }
@@ -328,7 +328,8 @@ import Testing
         }
         var used: Set<String> = []
         for file in files {
-            let text = try String(contentsOf: root.appendingPathComponent(file), encoding: .utf8)
+            let source = try String(contentsOf: root.appendingPathComponent(file), encoding: .utf8)
+            let text = source.replacingOccurrences(of: #"\(slipway: ""#, with: "slipway ")
             guard ["slipway ", "--", "remove ", "delete ", "restore "].contains(where: text.contains) else { continue }
             for line in text.split(separator: "\n") where line.contains("\"") && !line.drop(while: { $0 == " " }).hasPrefix("//") {
                 guard line.contains(commands) || line.contains(words) else { continue }

@@ -16,27 +16,30 @@ import Testing
         return try #require(Manual.commandLines(String(text[start.lowerBound...])).first)
     }
 
-    @Test(arguments: [
-        ("run: slipway update cluster demo --yes", "run: slipway update cluster demo --yes FILES STORE"),
-        ("see (slipway get pools demo), or slipway get versions", "see (slipway get pools demo STORE), or slipway get versions"),
-        ("slipway ssh demo m -- journalctl -u etcd; then wait", "slipway ssh demo m STORE -- journalctl -u etcd; then wait"),
-        ("slipway rotate cluster demo --yes finishes it", "slipway rotate cluster demo --yes STORE finishes it"),
-        ("slipway validate cluster demo says why", "slipway validate cluster STORE demo says why"),
-        ("start one: slipway serve demo --yes", "start one: slipway serve demo --yes STORE"),
-        ("slipway validate hosts -f FILE", "slipway validate hosts FILES STORE"),
-        ("slipway replace -f - < edits", "slipway replace -f - STORE < edits"),
-        ("roll it first: slipway rolling-update cluster demo", "roll it first: slipway rolling-update cluster demo STORE"),
+    private static let cases: [(Advice, String)] = [
+        ("run: \(slipway: "update cluster demo --yes")", "run: slipway update cluster demo --yes FILES STORE"),
+        ("see \(slipway: "get pools demo"), or \(slipway: "get versions")", "see slipway get pools demo STORE, or slipway get versions"),
+        ("\(slipway: "ssh demo m -- journalctl -u etcd"); then wait", "slipway ssh demo m STORE -- journalctl -u etcd; then wait"),
+        ("\(slipway: "validate cluster demo") says why", "slipway validate cluster demo STORE says why"),
+        ("start one: \(slipway: "serve demo --yes")", "start one: slipway serve demo --yes STORE"),
+        ("\(slipway: "validate hosts -f FILE")", "slipway validate hosts FILES STORE"),
+        ("\(slipway: "replace -f -") < edits", "slipway replace -f - STORE < edits"),
+        ("\(slipway: "rolling-update cluster demo", isPreparation: true)", "slipway rolling-update cluster demo STORE"),
+        // The wording decides nothing.
+        ("roll it first: \(slipway: "rolling-update cluster demo")", "roll it first: slipway rolling-update cluster demo FILES STORE"),
         (
-            "slipway set cluster demo 'a=[b, c]' d=1, then slipway update cluster demo",
+            "\(slipway: "set cluster demo \("a=[b, c]") d=1"), then \(slipway: "update cluster demo")",
             "slipway set cluster demo 'a=[b, c]' d=1 STORE, then slipway update cluster demo STORE"
         ),
-        ("slipway get clusters --state other", "slipway get clusters --state other --key-file k"),
-        ("/usr/bin/slipway get clusters, a slipway binary", "/usr/bin/slipway get clusters, a slipway binary"),
-    ]) func optionsAreAddedOnceWhereTheyParse(_ advice: String, _ expected: String) {
+        ("\(slipway: "get clusters --state other")", "slipway get clusters --state other --key-file k"),
+        ("\(command: "kubectl get clusters"), not slipway get clusters", "kubectl get clusters, not slipway get clusters"),
+    ]
+
+    @Test(arguments: cases) func optionsAreAddedOnceWhereTheyParse(_ advice: Advice, _ expected: String) {
         let completed = expected.replacing("FILES", with: "-f a.yaml -f 'b c.yaml'")
             .replacing("STORE", with: "--state \("it's".shellQuoted) --key-file k")
-        #expect(invocation.complete(advice) == completed)
-        #expect(invocation.complete(completed) == completed)
+        #expect(invocation.complete(advice).text == completed)
+        #expect(invocation.complete(invocation.complete(advice)).text == completed)
         #expect(Invocation(["update", "cluster", "demo"]).complete(advice) == advice)
     }
 
@@ -46,7 +49,7 @@ import Testing
         let commands = DeclaredCommand.all.filter { $0.command.configuration.subcommands.isEmpty }
         #expect(commands.count > 50)
         for declared in commands {
-            let text = "slipway " + declared.words.joined(separator: " ")
+            let text: Advice = "\(slipway: ShellCommand(declared.words))"
             let hasStore = Mirror(reflecting: declared.command.init()).children.contains { $0.label == "_store" }
             #expect(invocation.complete(text) == (hasStore ? "\(text) \(options)" : text))
         }
@@ -57,7 +60,7 @@ import Testing
         console.invocation = Invocation(["status", "--state", "s"])
         if isJSON { console.json = JSONLines() }
         let quoted = "slipway get pools demo"
-        console.say(SlipwayError(.failed, doing: "waiting", cause: quoted, hint: "slipway status demo", log: [quoted]))
+        console.say(SlipwayError(.failed, doing: "waiting", cause: quoted, hint: "\(slipway: "status demo")", log: [quoted]))
         console.quote(quoted)
         let event = RunEvent(time: Date(), elapsed: 1, kind: .stepFailed, message: quoted)
         EventLines(console: console, json: isJSON).show(event)

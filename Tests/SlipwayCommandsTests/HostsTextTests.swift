@@ -19,7 +19,8 @@ import Testing
         let remedy = "apt-get install" + String(repeating: " package", count: 30)
         let report = HostReport(hosts: [
             HostReport.Host(address: address, pool: "nodes", system: "Debian 13"),
-            HostReport.Host(address: address, pool: "nodes", findings: [HostReport.Finding(.warning, "packages", "few", remedy: remedy)]),
+            HostReport.Host(
+                address: address, pool: "nodes", findings: [HostReport.Finding(.warning, "packages", "few", remedy: "\(remedy)")]),
             HostReport.Host(address: address, pool: "nodes", findings: [HostReport.Finding(.error, "clock", "late", remedy: "set it")]),
         ])
         let rows: [String] = HostReportText.text(report).split(separator: "\n").map { $0.split(separator: " ").joined(separator: " ") }

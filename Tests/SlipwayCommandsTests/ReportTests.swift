@@ -43,7 +43,7 @@ import Testing
             #expect(json.code == 2)
             try Golden.expect(json.output, equals: "report-problems.json")
             let report = try JSONDecoder().decode(ValidationReport.self, from: Data(json.output.utf8))
-            #expect(!report.isHealthy && report.conditions.contains { $0.name == "routes" && !$0.passed })
+            #expect(!report.isHealthy && report.conditions.contains { $0.name == .routes && !$0.passed })
         }
     }
 

@@ -49,22 +49,22 @@ import Testing
             let report = try await validate(shell)
             let root = try #require(report.rootProblems.first)
             #expect(report.rootProblems.count == 1, "\(report.rootProblems)")
-            #expect(root.address.contains(test.death == .network ? "network/demo" : machine))
+            #expect(root.address.description.contains(test.death == .network ? "network/demo" : machine))
             let problems = report.conditions.flatMap(\.problems)
             #expect(root.consequences.count == problems.count - 1, "the grouping loses no problem")
             if test.refusesLogins || [.gone, .stopped].contains(test.death) {
                 #expect(!problems.contains { $0.remedy.contains("slipway ssh demo \(machine)") }, "\(problems)")
             }
             let text = await shell.run(Shell.arguments("validate")).output.replacing(/\s+/, with: " ")
-            #expect(text.components(separatedBy: root.remedy).count == 2 && !text.contains("not known"), "\(text)")
+            #expect(text.components(separatedBy: root.remedy.text).count == 2 && !text.contains("not known"), "\(text)")
 
             if test.refusesLogins, !test.isReplaceable, test.cluster.provider != .local {
                 // No command of Slipway's can reboot this machine.
-                #expect(root.remedy.hasPrefix("restart the host") || root.remedy.contains("reboot it"), "\(root.remedy)")
+                #expect(root.remedy.hasPrefix("restart the host") || root.remedy.contains("reboot it"), "\(root.remedy.text)")
                 Self.hang(machine, nil, in: shell.simulator)
             } else {
                 if test.refusesLogins, test.isReplaceable { #expect(root.remedy.hasSuffix("--machine \(machine) --yes")) }
-                try await follow(root.remedy, in: shell)
+                try await follow(root.remedy.text, in: shell)
             }
             let after = await shell.run(Shell.arguments("validate --wait 2m"))
             #expect(after.code == 0, "\(after.output)")
@@ -88,7 +88,7 @@ import Testing
                 $0.joinedAt = .distantFuture
             }
             let roots = try await validate(shell).rootProblems
-            #expect(roots.map(\.condition) == [service == .etcd ? "etcd" : "services"], "\(roots)")
+            #expect(roots.map(\.condition) == [service == .etcd ? .etcd : .services], "\(roots)")
             #expect(roots.first?.consequences.contains { $0.address == "node/\(machine)" } == true, "\(roots)")
         }
     }
@@ -102,6 +102,21 @@ import Testing
             let report = try await validate(shell)
             #expect(report.rootProblems.map(\.cause) == ["no machine accepts a login"])
             #expect(report.conditions.flatMap(\.problems).allSatisfy { $0.remedy.contains("spec.access.ssh") })
+        }
+    }
+
+    /// The cause mentions host keys, but the pinned one is right.
+    @Test func hostWithoutACommonKeyExchangeGetsTheLoginsOwnAdvice() async throws {
+        try await MatrixCluster(provider: .hosts, controlPlaneCount: 1).withCopy { shell in
+            let machine = try #require(shell.machines(.worker).last).name
+            let error = SlipwayError(.failed, doing: "connecting", cause: "it offers host keys ssh-dss", hint: "allow curve25519-sha256")
+            var hardened = shell
+            hardened.hosts = AlteredHosts(simulator: shell.simulator) { request, result in
+                if request.machine == machine { throw error }
+                return result
+            }
+            let root = try #require(try await validate(hardened).rootProblems.first)
+            #expect(root.address == Address(.host, machine) && root.remedy.hasPrefix("allow curve25519-sha256; if it is lost"), "\(root)")
         }
     }
 

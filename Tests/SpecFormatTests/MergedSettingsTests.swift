@@ -9,7 +9,7 @@ import Testing
         let text = Specs.text("kubernetesVersion: 1.34.3\naccess: {api: [10.0.0.0/8], ssh: [10.0.0.0/8]}\n\(groups)")
             .replacing("controlPlane: {", with: "controlPlane: {zones: [us-east-1a], ")
             .replacing("{provider: local}", with: "{provider: aws, aws: {region: us-east-1}}")
-        return Specs.findings(text).filter { $0.severity == severity }.map { "\($0.message) = \($0.suggestion ?? "")" }
+        return Specs.findings(text).filter { $0.severity == severity }.map { "\($0.message) = \($0.suggestion?.text ?? "")" }
     }
 
     private func expectOne(_ lines: String, _ words: String?) {

@@ -1,5 +1,6 @@
 import ClusterModel
 import SpecFormat
+import TestSupport
 import Testing
 
 @Suite struct NodeDefaultsTests {

@@ -1,5 +1,6 @@
 import ClusterModel
 import SpecFormat
+import TestSupport
 import Testing
 
 /// Tests the mistakes that would publish a secret file, or keep its old content.
@@ -11,7 +12,8 @@ import Testing
         let found = try #require(throws: SpecDiagnostics.self) { try result.get() }
         #expect(found.errors.contains { $0.message.contains(words) }, "\(found)")
         for shown in found.diagnostics {
-            #expect(!"\(shown.path) \(shown.message) \(shown.suggestion ?? "") \(shown.sourceLine ?? "")".contains("PLANTED"))
+            let texts: [String] = [shown.path, shown.message, shown.suggestion?.text ?? "", shown.sourceLine ?? ""]
+            #expect(!texts.joined().contains("PLANTED"))
         }
     }
 

@@ -5,7 +5,7 @@ import Testing
 
 @Suite struct SettingRulesTests {
     private func errors(_ lines: String) -> [String] {
-        Specs.findings(Specs.text(lines)).map { "\($0.message) = \($0.suggestion ?? "")" }
+        Specs.findings(Specs.text(lines)).map { "\($0.message) = \($0.suggestion?.text ?? "")" }
     }
 
     @Test(arguments: [(100, true), (200, false)]) func typosAreCorrectedOnlyAmongTheFirstErrors(earlier: Int, isCorrected: Bool) throws {

@@ -1,5 +1,6 @@
 import ClusterModel
 import SpecFormat
+import TestSupport
 import Testing
 
 /// Tests files that are invalid before YAML parsing, and unusual files that are valid.

@@ -1,5 +1,6 @@
 import ClusterModel
 import SpecFormat
+import TestSupport
 import Testing
 
 /// Tests the validation rules on `Cluster` values, by the paths that they report.

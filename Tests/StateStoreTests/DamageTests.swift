@@ -1,5 +1,6 @@
 import ClusterModel
 import Foundation
+import TestSupport
 import Testing
 
 @testable import StateStore
@@ -112,8 +113,8 @@ import Testing
 
             let error = try await expectError(.refused) { _ = try await copy.store.readState("demo") }
             #expect(error.cause.contains("record 6 in line 3"), "\(error)")
-            #expect(error.hint?.contains(copy.folder.backup(serial: 1)) == true, "\(error.hint ?? "")")
-            #expect(error.hint?.contains("serial 3") == true, "\(error.hint ?? "")")
+            #expect(error.hint?.contains(copy.folder.backup(serial: 1)) == true, "\(error.hint?.text ?? "")")
+            #expect(error.hint?.contains("serial 3") == true, "\(error.hint?.text ?? "")")
             #expect(error.address == Address(.state, "demo"))
             try await expectError(.refused) { _ = try await copy.lock() }
             #expect(try copy.read(copy.folder.journal) == journal, "refused and untouched")

@@ -2,6 +2,7 @@ import ClusterModel
 import Foundation
 import Glibc
 import HostFiles
+import TestSupport
 import Testing
 
 @testable import StateStore

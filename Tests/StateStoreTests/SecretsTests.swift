@@ -1,6 +1,7 @@
 import ClusterModel
 import Foundation
 import HostFiles
+import TestSupport
 import Testing
 
 @testable import StateStore

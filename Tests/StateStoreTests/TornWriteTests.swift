@@ -105,7 +105,7 @@ import Testing
                     #expect(
                         error.cause.contains("record \(left.first + line - 1) in line \(line) of \(fixture.folder.journal)"),
                         "\(place): \(error.cause)")
-                    #expect(error.hint?.contains("\(backup) (serial 2)") == true, "\(place): \(error.hint ?? "")")
+                    #expect(error.hint?.contains("\(backup) (serial 2)") == true, "\(place): \(error.hint?.text ?? "")")
                     #expect(error.hint?.contains("state.json itself is intact at serial 3") == true)
                     flips += 1
                 }
@@ -143,7 +143,8 @@ import Testing
                 try fixture.write(damaged, to: fixture.folder.state)
                 let error = try await expectError(.refused) { _ = try await fixture.store.readState("demo") }
                 #expect(error.cause.contains("\(fixture.folder.state) is damaged"), "\(place): \(error.cause)")
-                #expect(error.hint?.contains("\(fixture.folder.backup(serial: 2)) (serial 2)") == true, "\(place): \(error.hint ?? "")")
+                #expect(
+                    error.hint?.contains("\(fixture.folder.backup(serial: 2)) (serial 2)") == true, "\(place): \(error.hint?.text ?? "")")
             }
             for length in stride(from: 0, to: document.count, by: 7) {
                 try fixture.write(document.prefix(length), to: fixture.folder.state)

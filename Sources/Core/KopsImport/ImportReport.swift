@@ -1,3 +1,5 @@
+import ClusterModel
+
 /// The import outcome of each field of a kops cluster. Every field is in exactly one of the four lists. A value that the
 /// import chose is listed as changed, under the field that would have set it.
 public struct ImportReport: Encodable, Sendable, Equatable {

@@ -33,9 +33,9 @@ public struct ImportedCluster: Sendable {
 struct ImportError: Error {
     let code: SlipwayError.Code
     let cause: String
-    let hint: String
+    let hint: Advice
 
-    init(_ code: SlipwayError.Code, _ cause: String, hint: String) {
+    init(_ code: SlipwayError.Code, _ cause: String, hint: Advice) {
         self.code = code
         self.cause = cause
         self.hint = hint

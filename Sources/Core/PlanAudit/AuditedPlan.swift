@@ -30,8 +30,8 @@ public struct AuditedPlan: Sendable {
             throw SlipwayError(
                 .refused, at: Address(.cluster, state.name), doing: "checking the plan",
                 cause: "the spec names Kubernetes \(newRelease), the machines run \(running), and this command doesn't upgrade them",
-                hint: "upgrade first: slipway upgrade cluster \(state.name) --yes; or keep the release: "
-                    + "slipway set cluster \(state.name) kubernetesVersion=\(running)")
+                hint: "upgrade first: \(slipway: "upgrade cluster \(state.name) --yes"); or keep the release: "
+                    + "\(slipway: "set cluster \(state.name) kubernetesVersion=\(running)")")
         }
         if let violation = audit.violations.first { throw Self.failure(plan, violation) }
     }

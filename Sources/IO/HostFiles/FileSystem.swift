@@ -1,4 +1,4 @@
-import ClusterModel
+public import ClusterModel
 import Foundation
 import Glibc
 
@@ -12,7 +12,7 @@ public struct FileSystem: Sendable {
     }
 
     /// The hint for permission errors. It comes from the caller, which knows who owns the files.
-    private let accessHint: String?
+    private let accessHint: Advice?
     /// Whether to sync each new folder. False if the caller fills the folder later and syncs it then.
     let syncsNewFolders: Bool
     /// The user who is given new entries in folders they own. Nil if root must remain the owner, as on a machine's disk.
@@ -23,7 +23,7 @@ public struct FileSystem: Sendable {
     package var createLink: @Sendable (String, String) -> Int32 = { Glibc.link($0, $1) }
 
     public init(
-        accessHint: String? = nil, syncsNewFolders: Bool = true, sudoUser: SudoUser? = .current,
+        accessHint: Advice? = nil, syncsNewFolders: Bool = true, sudoUser: SudoUser? = .current,
         before: @escaping @Sendable (Act, String) throws -> Void = { _, _ in }
     ) {
         self.accessHint = accessHint
@@ -103,7 +103,7 @@ public struct FileSystem: Sendable {
     }
 
     func failure(_ doing: String, _ error: SystemError) -> SlipwayError {
-        let hint: String? =
+        let hint: Advice? =
             switch error.number {
             case ENOSPC, EDQUOT: "free up space on its disk and run the same command again"
             case EACCES, EPERM, EROFS: accessHint

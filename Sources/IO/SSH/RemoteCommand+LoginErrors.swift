@@ -17,7 +17,7 @@ extension RemoteCommand {
         guard !host.acceptedFingerprints.isEmpty else {
             let entry = host.personal?.knownHosts
             let known = host.personal?.unusableKnownKey.map { "; \($0)" } ?? ""
-            let accept = entry == nil ? "" : ", or accept all new keys: slipway validate hosts -f FILE --accept-host-keys"
+            let accept: Advice = entry == nil ? "" : ", or accept all new keys: \(slipway: "validate hosts -f FILE --accept-host-keys")"
             var error = slipway(
                 .refused, "\(role)its host key is not known: it presents \(found.presented)\(known)",
                 hint: "\(compare), and if it is the same, add \(field) to \(line)\(accept)")
@@ -52,13 +52,13 @@ extension RemoteCommand {
         return loginRefusal(explained, hint: Self.otherLogin)
     }
 
-    func loginRefusal(_ cause: String, hint: String) -> SlipwayError {
+    func loginRefusal(_ cause: String, hint: Advice) -> SlipwayError {
         var error = slipway(.failed, cause, hint: hint)
         error.isLoginRefused = true
         return error
     }
 
-    private static let otherLogin =
+    private static let otherLogin: Advice =
         "choose another login: `login.user` and `login.identity` in the spec, or SLIPWAY_SSH_USER and SLIPWAY_SSH_IDENTITY"
 
     private var role: String { isForJumpHost ? "it is a jump host, and " : "" }

@@ -57,7 +57,7 @@ extension RemoteCommand {
         case let error as CommandTimedOut:
             return slipway(
                 .failed, "timed out after \(timeout.text)",
-                hint: "inspect the host: slipway ssh CLUSTER \(host.machine)", log: error.log)
+                hint: "inspect the host: \(slipway: "ssh CLUSTER \(host.machine)")", log: error.log)
         case let error as OutputLimitExceeded:
             return slipway(.failed, "the command exceeded the output limit and was stopped", log: error.log)
         case let error as SudoRefused:
@@ -94,7 +94,7 @@ extension RemoteCommand {
     }
 
     func slipway(
-        _ code: SlipwayError.Code, _ cause: String, hint: String? = nil, log: [String] = [], retry: SlipwayError.Retry = .permanent
+        _ code: SlipwayError.Code, _ cause: String, hint: Advice? = nil, log: [String] = [], retry: SlipwayError.Retry = .permanent
     ) -> SlipwayError {
         SlipwayError(code, at: address, doing: doing, cause: cause, hint: hint, log: log, retry: retry)
     }

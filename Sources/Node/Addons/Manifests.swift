@@ -5,7 +5,7 @@ public enum Manifests {
     /// A problem in a manifest.
     public struct Problem: Sendable, Equatable {
         public var message: String
-        public var suggestion: String?
+        public var suggestion: Advice?
         /// The 1-based line number.
         public var line: Int?
         /// Whether this is only a warning, because the API may still accept the object.
@@ -32,7 +32,7 @@ public enum Manifests {
     /// Returns the mappings in a file with a chart's values.
     /// - Throws: `.invalidSpec`, without quoting the text.
     public static func values(yaml text: String) throws -> [JSONValue] {
-        func refusal(_ cause: String, line: Int?, _ hint: String? = nil) -> SlipwayError {
+        func refusal(_ cause: String, line: Int?, _ hint: Advice? = nil) -> SlipwayError {
             SlipwayError(.invalidSpec, doing: "reading a chart's values", cause: cause + (line.map { ", on line \($0)" } ?? ""), hint: hint)
         }
         let documents: [KubernetesText.Document]

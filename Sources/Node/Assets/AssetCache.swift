@@ -24,7 +24,7 @@ public struct AssetCache: Sendable {
         return "\(home)/.cache/slipway"
     }
 
-    static let diskSpaceHint = "free up space or fix the permissions there, or choose another folder with SLIPWAY_CACHE"
+    static let diskSpaceHint: Advice = "free up space or fix the permissions there, or choose another folder with SLIPWAY_CACHE"
 
     var digests: KnownDigests { KnownDigests(folder: "\(root)/digests") }
 

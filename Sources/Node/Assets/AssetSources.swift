@@ -110,7 +110,7 @@ public enum AssetSources {
     private static func refusal(_ cause: String) -> SlipwayError {
         SlipwayError(
             .usage, doing: "reading the asset source", cause: cause,
-            hint: "give `official`, a folder, or the URL of a mirror; to create one: slipway get assets --mirror FOLDER")
+            hint: "give `official`, a folder, or the URL of a mirror; to create one: \(slipway: "get assets --mirror FOLDER")")
     }
 }
 

@@ -96,7 +96,7 @@ public final class DirectoryMirror: ClosableAssetSource {
         }
     }
 
-    private func read(_ file: String, doing: String, hint: String = DirectoryMirror.layout) async throws -> String {
+    private func read(_ file: String, doing: String, hint: Advice = DirectoryMirror.layout) async throws -> String {
         try await wrappingErrors(doing, hint: hint) {
             String(decoding: try Descriptor(reading: file).read(upTo: ChecksumText.limit), as: UTF8.self)
         }
@@ -104,7 +104,7 @@ public final class DirectoryMirror: ClosableAssetSource {
 
     /// Runs blocking file access and reports an unreadable file as an unreachable mirror.
     private func wrappingErrors<Value: Sendable>(
-        _ doing: String, hint: String, _ work: @escaping @Sendable () throws -> Value
+        _ doing: String, hint: Advice, _ work: @escaping @Sendable () throws -> Value
     ) async throws -> Value {
         do {
             return try await BlockingWork.run(work)
@@ -113,6 +113,6 @@ public final class DirectoryMirror: ClosableAssetSource {
         }
     }
 
-    private static let layout =
-        "the folder must have the layout of the official release; to create one: slipway get assets --mirror FOLDER"
+    private static let layout: Advice =
+        "the folder must have the layout of the official release; to create one: \(slipway: "get assets --mirror FOLDER")"
 }

@@ -203,7 +203,7 @@ public final class HTTPMirror: ClosableAssetSource {
 
     /// Runs `work` and adds the operation and a hint to its errors.
     private func wrappingErrors<Value>(
-        _ doing: String, hint: (RequestFailure) async -> String = { _ in HTTPMirror.hint }, _ work: () async throws -> Value
+        _ doing: String, hint: (RequestFailure) async -> Advice = { _ in HTTPMirror.hint }, _ work: () async throws -> Value
     ) async throws -> Value {
         do {
             return try await work()
@@ -215,11 +215,11 @@ public final class HTTPMirror: ClosableAssetSource {
         }
     }
 
-    private static let hint =
-        "check the network and the URL, or use --assets with a mirror from a connected host: slipway get assets --mirror FOLDER"
+    private static let hint: Advice =
+        "check the network and the URL, or use --assets with a mirror from a connected host: \(slipway: "get assets --mirror FOLDER")"
 
     /// Returns a hint for a failed request. For a missing file, it names what the source has instead.
-    private func hint(_ wanted: ReleaseFile, _ failure: RequestFailure) async -> String {
+    private func hint(_ wanted: ReleaseFile, _ failure: RequestFailure) async -> Advice {
         guard failure.isMissing else { return Self.hint }
         guard wanted.upstream == .kubernetes, let version = KubernetesVersion(wanted.version) else {
             return isOfficial

@@ -38,12 +38,12 @@ public enum MirrorFolder {
     }
 
     /// Returns a hint for adding a missing file. A mirror has only the components that a release used when the mirror was created.
-    static func completionHint(_ folder: String, _ architecture: Architecture, with upstream: Upstream) -> String {
-        let flag = upstream == .ecrCredentialProvider ? " --ecr" : ""
+    static func completionHint(_ folder: String, _ architecture: Architecture, with upstream: Upstream) -> Advice {
+        let release =
+            ["--arch", architecture.rawValue, "--kubernetes-version", "VERSION"] + (upstream == .ecrCredentialProvider ? ["--ecr"] : [])
         let pinnable: [Upstream] = [.etcd, .containerd, .runc, .cniPlugins]
         return "add it to the mirror, on a host that reaches the official releases: "
-            + "slipway get assets --assets official --arch \(architecture.rawValue) "
-            + "--kubernetes-version VERSION\(flag) \(command: "--mirror \(folder)")"
+            + "\(slipway: "get assets --assets official \(words: release) --mirror \(folder)")"
             + (pinnable.contains(upstream) ? "; for a version that spec.components pins, add --component NAME=VERSION" : "")
     }
 

@@ -26,8 +26,8 @@ struct RequestFailure: Error {
     var isMissing: Bool { status == 404 || status == 410 }
 
     /// Converts the failure to a `SlipwayError` for an operation.
-    func error(doing: String, hint: String) -> SlipwayError {
-        let rateLimit = "the server limits the rate of downloads: run the same command again later; finished downloads are kept"
+    func error(doing: String, hint: Advice) -> SlipwayError {
+        let rateLimit: Advice = "the server limits the rate of downloads: run the same command again later; finished downloads are kept"
         return SlipwayError(.unreachable, doing: doing, cause: "\(url): \(cause)", hint: status == 429 ? rateLimit : hint, retry: retry)
     }
 

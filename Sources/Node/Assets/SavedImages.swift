@@ -142,7 +142,7 @@ public struct SavedImages: Sendable {
                 name, "the file is not a docker save archive", "docker save --output web.tar web:1, or podman save --format docker-archive")
         }
 
-        private func refusal(_ name: String, _ cause: String, _ hint: String) -> SlipwayError {
+        private func refusal(_ name: String, _ cause: String, _ hint: Advice) -> SlipwayError {
             SlipwayError(.usage, doing: "reading the images of \(name)", cause: cause, hint: hint)
         }
     }

@@ -76,7 +76,9 @@ public struct SettingsChange: Sendable {
             checkpointedPolicies.isEmpty ? nil : "needs rolling-update --all", runsSetupScript ? "runs setupScript" : nil,
             restarts.isEmpty ? "restarts nothing" : "restarts \(restarts.map(\.rawValue).joined(separator: ", "))",
         ]
-        return Reason(Self.reasonField, new: ([changes.joined(separator: ", ")] + effects.compactMap { $0 }).joined(separator: "; "))
+        var reason = Reason(Self.reasonField, new: ([changes.joined(separator: ", ")] + effects.compactMap { $0 }).joined(separator: "; "))
+        reason.needsDrain = !checkpointedPolicies.isEmpty
+        return reason
     }
 }
 

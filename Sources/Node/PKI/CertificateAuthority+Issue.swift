@@ -26,7 +26,7 @@ extension CertificateAuthority {
         guard now < notAfter else {
             throw SlipwayError(
                 .failed, doing: doing, cause: "the certificate authority \(subject) expired at \(notAfter.rfc3339)",
-                hint: "check this machine's clock; if it is right: slipway rotate cluster NAME --authorities --yes")
+                hint: "check this machine's clock; if it is right: \(slipway: "rotate cluster NAME --authorities --yes")")
         }
         let end = min(now.wholeSeconds + lifetime, notAfter)
         let key = P256.Signing.PrivateKey()

@@ -71,7 +71,7 @@ public struct CertificateAuthority: Sendable {
     ///   not the certificate's. The key may be PKCS #8 or SEC 1.
     public init(certificatePEM: String, key: Secret) throws {
         let doing = "reading a certificate authority"
-        let hint = "Restore the cluster's secrets from a backup of the state store."
+        let hint: Advice = "Restore the cluster's secrets from a backup of the state store."
         guard let certificate = try? Certificate.read(pem: certificatePEM) else {
             throw SlipwayError(.failed, doing: doing, cause: "the certificate is not one PEM certificate", hint: hint)
         }

@@ -22,7 +22,7 @@ public enum CertificateDates {
         else {
             throw SlipwayError(
                 .failed, doing: "reading a certificate's dates", cause: "there is no PEM certificate that can be read",
-                hint: "Run `slipway update cluster` to renew it.")
+                hint: "Run `\(slipway: "update cluster")` to renew it.")
         }
         return certificate
     }

@@ -75,7 +75,7 @@ extension AWSCloud {
             guard living.isEmpty else {
                 throw SlipwayError(
                     .refused, doing: "removing the network", cause: "the network still has \(living.sorted().joined(separator: ", "))",
-                    hint: "delete its machines first: slipway delete cluster \(cluster.name)")
+                    hint: "delete its machines first: \(slipway: "delete cluster \(cluster.name)")")
             }
             try await NetworkRemoval(cloud: self, cluster: cluster, found: inventory).all()
         }

@@ -21,9 +21,9 @@ extension AWSCloud {
             try await putDocuments(request)
             if let difference = try await documentProblem(request) {
                 let isUsers = request.issuer.store == nil
-                let hint: String =
+                let hint: Advice =
                     isUsers
-                    ? "publish the output of this command at that URL: slipway export issuer \(request.cluster.name) --out FOLDER"
+                    ? "publish the output of this command at that URL: \(slipway: "export issuer \(request.cluster.name) --out FOLDER")"
                     : "make the documents publicly readable: a new bucket blocks that, and a cache in front of it must obey Cache-Control"
                 throw SlipwayError(
                     .failed, doing: doing, cause: difference, hint: hint + "; then run the same command again",

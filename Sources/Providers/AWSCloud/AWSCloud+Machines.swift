@@ -135,7 +135,7 @@ extension AWSCloud {
         guard let instance = try await aws.instances(of: cluster, tag: AWSTags.machine, name, living: true).first else {
             throw SlipwayError(
                 .notFound, at: Address(.machine, name), doing: "looking for it on AWS", cause: "no instance has the machine's tags",
-                hint: "run: slipway update cluster \(cluster.name)")
+                hint: "run: \(slipway: "update cluster \(cluster.name)")")
         }
         return instance
     }

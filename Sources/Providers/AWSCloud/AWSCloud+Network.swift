@@ -27,7 +27,7 @@ extension AWSCloud {
     static func missing(_ what: String, _ cluster: ClusterIdentity) -> SlipwayError {
         SlipwayError(
             .notFound, at: Address(.network, cluster.name), doing: "looking for the \(what)", cause: "no network has the cluster's tags",
-            hint: "run: slipway update cluster \(cluster.name)", retry: .transient)
+            hint: "run: \(slipway: "update cluster \(cluster.name)")", retry: .transient)
     }
 
     func record(_ inventory: AWSInventory, _ cluster: ClusterIdentity) throws -> NetworkRecord {

@@ -46,7 +46,7 @@ extension RecordSets {
     /// Returns an error if the name belongs to another owner, or nil if it is free or `isOurs` accepts its owner.
     func foreign(_ isOurs: (RecordOwner) -> Bool) -> SlipwayError? {
         let doing = "creating the record \(record.name)"
-        let hint = "give the cluster another spec.cloud.aws.dnsName; or remove the record, if the name is no longer in use"
+        let hint: Advice = "give the cluster another spec.cloud.aws.dnsName; or remove the record, if the name is no longer in use"
         if let owner, !isOurs(owner) {
             return SlipwayError(
                 .refused, doing: doing,

@@ -56,7 +56,7 @@ extension AWSCloud {
 
 extension EC2.Instance {
     /// A hint based on the reason that EC2 terminated the instance.
-    var remedy: String {
+    var remedy: Advice {
         let code = stateReason?.code ?? ""
         guard code == "Client.InternalError" || code.contains("KMS") else { return "fix that and run the same command again" }
         return "you probably lack permission to use the key that encrypts its volume (volumeKey, or aws ec2 get-ebs-default-kms-key-id): "

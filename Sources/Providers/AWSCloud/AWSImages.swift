@@ -60,7 +60,7 @@ extension AWSCloud {
             throw SlipwayError(
                 .refused, doing: "choosing the image",
                 cause: "there is no image '\(wanted)' for \(architecture.ec2) in \(aws.region) (\(whyUnlisted(isDefault: named == nil)))",
-                hint: "name another: slipway set cluster NAME spec.cloud.aws.image=ami-ID")
+                hint: "name another: \(slipway: "set cluster NAME spec.cloud.aws.image=ami-ID")")
         }
         if let its = image.architecture, its != architecture {
             throw SlipwayError(
@@ -143,7 +143,7 @@ extension AWSCloud {
         guard let architecture = found?.architecture else {
             throw SlipwayError(
                 .refused, doing: "choosing the instance type", cause: "\(aws.region) has no '\(instanceType)'",
-                hint: "list them: slipway get instance-types --cloud aws")
+                hint: "list them: \(slipway: "get instance-types --cloud aws")")
         }
         known.withLock { $0.architectures[instanceType] = architecture }
         return architecture

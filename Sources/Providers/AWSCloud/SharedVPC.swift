@@ -4,7 +4,7 @@ import ClusterModel
 
 /// An existing VPC that the cluster uses but doesn't own.
 enum SharedVPC {
-    static let gatewayHint = "attach one: machines have public addresses, and download what they need from the internet"
+    static let gatewayHint: Advice = "attach one: machines have public addresses, and download what they need from the internet"
 
     /// Returns the VPC and its attached internet gateway. Each is nil if it doesn't exist.
     static func read(_ id: String, _ aws: AWSAccount) async throws -> (vpc: EC2.Vpc?, gateway: EC2.InternetGateway?) {
@@ -41,7 +41,7 @@ enum SharedVPC {
                 problems.append("the subnet of \(wanted.zone), \(cidr), would overlap \(other), \(range)")
             }
         }
-        if !hasGateway, !desired.sharesSubnets { problems.append("\(id) has no internet gateway (\(gatewayHint))") }
+        if !hasGateway, !desired.sharesSubnets { problems.append("\(id) has no internet gateway (\(gatewayHint.text))") }
         return problems
     }
 }

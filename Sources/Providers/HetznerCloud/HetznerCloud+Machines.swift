@@ -36,7 +36,7 @@ extension HetznerCloud {
                     var reported = error.reported(doing: doing)
                     reported.hint =
                         "try again later, or choose another instanceType; the server is off, and to start it as it was: "
-                        + "\(command: "slipway update cluster \(cluster.name) --yes")"
+                        + "\(slipway: "update cluster \(cluster.name) --yes")"
                     throw reported
                 }
             }

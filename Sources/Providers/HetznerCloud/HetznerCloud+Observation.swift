@@ -69,7 +69,7 @@ extension HetznerCloud {
     static func missing(_ name: String, of cluster: ClusterIdentity) -> SlipwayError {
         SlipwayError(
             .notFound, doing: "looking for the \(name)", cause: "no \(name) in the token's project is labeled with the cluster's uid",
-            hint: "check HCLOUD_TOKEN, and run: \(command: "slipway update cluster \(cluster.name)")")
+            hint: "check HCLOUD_TOKEN, and run: \(slipway: "update cluster \(cluster.name)")")
     }
 
     /// Returns a machine's server. A server with the same name that isn't the cluster's is ignored.

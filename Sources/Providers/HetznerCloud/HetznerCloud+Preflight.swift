@@ -29,13 +29,13 @@ extension HetznerCloud {
             let locations = try await api.list(Hetzner.Location.self)
             let types = try await serverTypes()
             var problems = Self.locationProblems(Set(groups.flatMap(\.zones)), among: locations)
-            var hint = "change the zones of the control plane and the pools"
+            var hint: Advice = "change the zones of the control plane and the pools"
             if problems.isEmpty {
                 problems = groups.flatMap { Self.typeProblems($0, among: types) }
                 hint =
                     problems.isEmpty
                     ? "set cloud.hetzner.image to a Debian or Ubuntu image, such as \(HetznerCloudSpec.defaultImage), or to a snapshot's ID"
-                    : "change the spec; to list the server types: slipway get instance-types --cloud hetzner"
+                    : "change the spec; to list the server types: \(slipway: "get instance-types --cloud hetzner")"
             }
             let used = Set(groups.flatMap(\.types))
             let image = spec.spec.cloud.hetzner?.image ?? HetznerCloudSpec.defaultImage

@@ -168,11 +168,11 @@ public actor HostLogins {
     private func findSudo(on host: HostEndpoint, at address: IPv4Address, timeout: Duration) async throws -> Result<
         UserLogin.Sudo?, SlipwayError
     > {
-        func refusal(_ cause: String, _ hint: String) -> Result<UserLogin.Sudo?, SlipwayError> {
+        func refusal(_ cause: String, _ hint: Advice) -> Result<UserLogin.Sudo?, SlipwayError> {
             .failure(SlipwayError(.refused, at: Address(.host, host.machine), doing: Self.becomingRoot, cause: cause, hint: hint))
         }
         let file = "/etc/sudoers.d/\(host.user.replacing(".", with: "_"))"
-        let rule = "put this line into \(file): \(host.user) ALL=(ALL) NOPASSWD: ALL"
+        let rule: Advice = "put this line into \(file): \(host.user) ALL=(ALL) NOPASSWD: ALL"
         let tried = try await ssh.run(
             HostScript(.provider, "[ \"$(id -u)\" != 0 ] || exit 3; command -v sudo >/dev/null || exit 4; sudo -k -n /bin/sh -c :"),
             on: host, timeout: timeout)

@@ -51,7 +51,7 @@ struct HostRules {
 
     private var system: [Finding] {
         var all: [Finding] = []
-        let supported = "use Debian 12 or 13, or Ubuntu 22.04, 24.04 or 26.04"
+        let supported: Advice = "use Debian 12 or 13, or Ubuntu 22.04, 24.04 or 26.04"
         if (facts.lines.number("systemd") ?? 0) < 247 {
             all.append(Finding(.error, "system", "it does not run systemd 247 or later", remedy: supported))
         } else if !Self.systems.contains(facts.lines.first("release") ?? "") {
@@ -163,7 +163,7 @@ struct HostRules {
             all.append(
                 Finding(
                     .warning, "firewall", "firewalld will drop the packets of pods after its next reload or boot",
-                    remedy: Firewalld.trustingPods))
+                    remedy: "\(Firewalld.trustingPods)"))
         }
         if facts.lines.first("firewalld-stopped") != nil {
             all.append(
@@ -191,7 +191,7 @@ struct HostRules {
         return bridges
             + facts.lines.rows("firewall").map { row in
                 guard row.first == "nftables" else {
-                    return Finding(.error, "firewall", "firewalld would drop the packets of pods", remedy: Firewalld.trustingPods)
+                    return Finding(.error, "firewall", "firewalld would drop the packets of pods", remedy: "\(Firewalld.trustingPods)")
                 }
                 return Finding(
                     .error, "firewall", "the table \(row.dropFirst().joined(separator: " ")) of nftables would drop the packets of pods",

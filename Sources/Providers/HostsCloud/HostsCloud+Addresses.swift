@@ -38,7 +38,7 @@ extension HostsCloud {
                 + survey.addresses.map { "\($0)" }.joined(separator: ", ")
             : "\(claimFile.machine) joined the cluster at \(address), and its line gives it another address there"
         let hasSpare = (spec.controlPlane.hosts?.count ?? 0) > 1
-        let giveBack =
+        let giveBack: Advice =
             (isMissing
                 ? "give the host \(address) again, if need be as a second address (ip address add \(address)/32 dev LINK), and " : "")
             + "list it with {address: \(line.address), clusterAddress: \(address)}"

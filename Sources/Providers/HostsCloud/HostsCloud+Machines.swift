@@ -70,7 +70,7 @@ extension HostsCloud {
             say(
                 "\(host.address) does not answer (\(error.cause)), and keeps what \(name) has put on it. If it comes back, "
                     + (inventory.forgetsUnreachableHosts
-                        ? "clean it with: slipway delete cluster \(cluster.name) -f FILE --uid \(cluster.uid) --yes"
+                        ? "clean it with: \(slipway: "delete cluster \(cluster.name) -f FILE --uid \(cluster.uid) --yes")"
                         : "list it again: the next update cleans it"))
         }
         members[name] = nil
@@ -84,7 +84,7 @@ extension HostsCloud {
             let output = try await run(
                 HostTemplates.releaseScript, on: host, token: claimFile.token, values, doing: "giving the host back", timeout: .seconds(280)
             )
-            say(Self.comparison(HostLines(output), of: host))
+            say("\(Self.comparison(HostLines(output), of: host))")
         } catch let error as SlipwayError where inventory.forgetsUnreachableHosts && error.retry == .permanent {
             say("\(host.address) keeps some of what \(claimFile.machine) has put on it: \(error.cause)")
         }

@@ -30,7 +30,7 @@ extension HostsCloud {
         if refusals.count == claimed.count, claimed.contains(where: { inventory.listed[$0] != nil }) { throw first }
         guard !hasReportedRefusals else { return }
         hasReportedRefusals = true
-        for refusal in refusals { say(refusal.description) }
+        for refusal in refusals { say("\(refusal)") }
     }
 
     public func observe(_ cluster: ClusterIdentity, only machines: Set<String>) async throws -> CloudObservation {

@@ -74,11 +74,11 @@ extension HostsCloud: HostChecking {
             say("\(hosts.map { "\($0.1)" }.joined(separator: ", ")): \(cause)")
         }
         guard !report.isReady else { return }
-        let errors = report.hosts.flatMap { host in host.errors.map { "\n  \(host.address): \($0.cause)\n    \($0.remedy)" } }
+        let errors = report.hosts.flatMap { host in host.errors.map { "\n  \(host.address): \($0.cause)\n    \($0.remedy.text)" } }
         throw SlipwayError(
             .refused, at: Address(.cluster, spec.name), doing: "checking its hosts",
             cause: "nothing was changed, because:" + errors.joined(),
-            hint: "to check them again: slipway validate hosts -f FILE")
+            hint: "to check them again: \(slipway: "validate hosts -f FILE")")
     }
 
     public func check(_ cluster: Cluster) async throws -> HostReport {

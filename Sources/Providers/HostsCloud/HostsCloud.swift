@@ -12,7 +12,7 @@ public actor HostsCloud: CloudWithDefaults {
 
     nonisolated let inventory: HostInventory
     nonisolated let logins: HostLogins
-    nonisolated let say: @Sendable (String) -> Void
+    nonisolated let say: @Sendable (Advice) -> Void
 
     /// The state's machines, updated with later claims and releases.
     var members: [String: HostInventory.Member]
@@ -48,7 +48,7 @@ public actor HostsCloud: CloudWithDefaults {
     nonisolated let publishing = WorkQueue()
     nonisolated let tagging = WorkQueue()
 
-    public init(_ inventory: HostInventory, logins: HostLogins, say: @escaping @Sendable (String) -> Void) {
+    public init(_ inventory: HostInventory, logins: HostLogins, say: @escaping @Sendable (Advice) -> Void) {
         self.inventory = inventory
         self.logins = logins
         self.say = say

@@ -90,7 +90,7 @@ struct ReachProbe: Sendable {
         if way.kind == "large", let tunnel {
             let measured = pathMTU.map { "; the path carries \($0)" } ?? ""
             let fitting = pathMTU.map { $0 - tunnel.overhead }.flatMap { TunnelSpec.mtuRange.contains($0) ? $0 : nil }
-            let remedy =
+            let remedy: Advice =
                 if isTunnelFixed {
                     "raise the MTU of the links on the way to \(tunnel.packetSize), because an existing cluster's MTU can't change"
                 } else if let fitting {

@@ -18,7 +18,7 @@ enum RevokedHostKeys {
 
     /// - Throws: `.refused` if the file can't be read, because `ssh` then refuses every host too.
     static func fingerprints(in file: String) throws -> [String] {
-        func refusal(_ cause: String, _ hint: String) -> SlipwayError {
+        func refusal(_ cause: String, _ hint: Advice) -> SlipwayError {
             SlipwayError(.refused, doing: "reading the revoked host keys in \(file)", cause: cause, hint: hint)
         }
         let bytes: [UInt8]

@@ -1,3 +1,4 @@
+import ClusterModel
 import HostFiles
 
 /// This host's file system. New folders aren't synced on creation, but together with their contents before being renamed into place.

@@ -84,6 +84,6 @@ extension LocalCloud {
             let obstacle = InotifyInstances.obstacle(machines: try totalMachines(spec), limit: limit, inUse: inUse)
         else { return }
         throw SlipwayError(
-            .refused, doing: "checking that local machines can run here", cause: obstacle.cause, hint: obstacle.hint)
+            .refused, doing: "checking that local machines can run here", cause: obstacle.cause, hint: "\(obstacle.hint)")
     }
 }

@@ -148,7 +148,7 @@ extension LocalCloud {
             guard machine.token == request.token else {
                 throw SlipwayError(
                     .refused, doing: doing, cause: "another machine of this name exists, created for another request",
-                    hint: "names of machines are not used twice: run slipway update cluster \(request.cluster.name) again")
+                    hint: "names of machines are not used twice: run \(slipway: "update cluster \(request.cluster.name)") again")
             }
             return machine
         }
@@ -172,7 +172,7 @@ extension LocalCloud {
         let works = try LocalNetwork(try existingNetwork(cluster, doing: doing))
         guard try await works.isUp() else {
             throw SlipwayError(
-                .failed, doing: doing, cause: "the cluster's network is down", hint: "run slipway update cluster \(cluster.name)")
+                .failed, doing: doing, cause: "the cluster's network is down", hint: "run \(slipway: "update cluster \(cluster.name)")")
         }
         return works
     }

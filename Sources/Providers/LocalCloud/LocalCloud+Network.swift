@@ -76,7 +76,7 @@ extension LocalCloud {
                 guard try await works.isUp() else {
                     throw SlipwayError(
                         .failed, doing: doing, cause: "the cluster's network is down",
-                        hint: "run slipway update cluster \(cluster.name)")
+                        hint: "run \(slipway: "update cluster \(cluster.name)")")
                 }
                 try await works.setRoute(podCIDR, via: route.via)
             }

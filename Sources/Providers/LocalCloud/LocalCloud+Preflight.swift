@@ -30,10 +30,10 @@ extension LocalCloud {
     /// Any user may preview a cluster, so a preview only warns about what `preflight` refuses.
     public func warnings(onCreating spec: Cluster) async throws -> [String] {
         guard let refusal = await missingRequirements(of: spec) else { return [] }
-        return ["creating a cluster would be refused: \(refusal.cause)" + (refusal.hint.map { "; \($0)" } ?? "")]
+        return ["creating a cluster would be refused: \(refusal.cause)" + (refusal.hint.map { "; \($0.text)" } ?? "")]
     }
 
-    var rootHint: String { commandAsRoot.map { "run it as root: \($0)" } ?? "run it as root" }
+    var rootHint: Advice { commandAsRoot.map { "run it as root: \($0)" } ?? "run it as root" }
 
     /// Whether this host has no cluster with the spec's name.
     func isNew(_ spec: Cluster) -> Bool { (try? records.networks())?.contains { $0.identity.name == spec.name } != true }
@@ -41,7 +41,7 @@ extension LocalCloud {
     /// Returns one error that lists everything this host lacks, or nil if it lacks nothing.
     private func missingRequirements(of spec: Cluster) async -> SlipwayError? {
         var missing: [String] = []
-        var hints: [String] = []
+        var hints: [Advice] = []
         if geteuid() != 0 {
             missing.append("root privileges (this is user \(geteuid()))")
             hints.append(rootHint)
@@ -50,7 +50,7 @@ extension LocalCloud {
         let absent = programs.filter { Tool.locate($0.0) == nil }
         if !absent.isEmpty {
             missing += absent.map { "\($0.0) (package \($0.1))" }
-            hints.append("apt-get install " + Set(absent.map(\.1)).sorted().joined(separator: " "))
+            hints.append("apt-get install \(Set(absent.map(\.1)).sorted().joined(separator: " "))")
         }
         // Debian has this keyring, but its derivatives may not.
         if LocalImage.find(in: cacheRoot) == nil, !disk.exists("/usr/share/keyrings/debian-archive-keyring.gpg") {

@@ -87,7 +87,7 @@ public struct LocalCloud: CloudWithDefaults, VolumeService {
         guard let network = try records.network(cluster.uid) else {
             throw SlipwayError(
                 .notFound, at: Address(.network, cluster.name), doing: doing, cause: "the cluster has no network on this host",
-                hint: "run slipway update cluster \(cluster.name)")
+                hint: "run \(slipway: "update cluster \(cluster.name)")")
         }
         return network
     }
@@ -96,7 +96,7 @@ public struct LocalCloud: CloudWithDefaults, VolumeService {
         guard let machine = try records.machine(cluster.uid, named: name) else {
             throw SlipwayError(
                 .notFound, at: Address(.machine, name), doing: doing, cause: "there is no such machine on this host",
-                hint: "run slipway update cluster \(cluster.name)")
+                hint: "run \(slipway: "update cluster \(cluster.name)")")
         }
         return machine
     }

@@ -38,7 +38,7 @@ enum RangeChoice {
         throw SlipwayError(
             .refused, doing: "taking the range \(cidr) for the machines",
             cause: "the range is in use: " + conflicts.map { "\($0.cidr) by \($0.by)" }.joined(separator: ", "),
-            hint: isAssigned ? remedy(conflicts) : "choose another cidr, or none: then a free one is chosen")
+            hint: isAssigned ? "\(remedy(conflicts))" : "choose another cidr, or none: then a free one is chosen")
     }
 
     private static func remedy(_ conflicts: [UsedRange]) -> String {

@@ -84,7 +84,7 @@ enum Command: Sendable, Equatable {
     private static func suggestions(in error: any Error) -> [Command] {
         var commands: [Command] = []
         for hint in errors(in: error).compactMap(\.hint) {
-            for match in hint.matches(
+            for match in hint.text.matches(
                 of: /slipway ([a-z-]+) cluster demo((?: --?[a-z-]+(?: [A-Za-z0-9][^ ;,)]*)?)*)(?: kubernetesVersion=([0-9.]+))?/)
             {
                 let words = match.2.split(separator: " ").map(String.init)

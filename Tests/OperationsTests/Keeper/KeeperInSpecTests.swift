@@ -77,7 +77,7 @@ import Testing
             _ = try await CreateCluster(context)(cluster(store: store.location + "/"), yes: true) { _ in }
             let having: [String] = harness.simulator.with { $0.machines.filter { $0.value.files[Self.unit] != nil }.map(\.key) }
             #expect(having == [Harness.controlPlaneNode])
-            let failed: [String] = try await ValidateCluster(context)("demo").conditions.filter { !$0.passed }.map(\.name)
+            let failed: [String] = try await ValidateCluster(context)("demo").conditions.filter { !$0.passed }.map(\.name.rawValue)
             #expect(failed == ["keeper"])
 
             let state = try #require(try await store.readState("demo"))

@@ -24,7 +24,7 @@ import Testing
                 let one = try await Inspect(context()).cluster("demo")
                 let all = try await Inspect(context()).clusters()
                 let report = try await ValidateCluster(context())("demo")
-                let shown: [Bool] = [one.keeper != nil, all.first?.keeper != nil, report.conditions.contains { $0.name == "keeper" }]
+                let shown: [Bool] = [one.keeper != nil, all.first?.keeper != nil, report.conditions.contains { $0.name == .keeper }]
                 #expect(shown == [Bool](repeating: uid == own, count: 3))
             }
         }

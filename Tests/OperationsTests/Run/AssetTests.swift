@@ -105,7 +105,7 @@ import Testing
                 var cluster = Fixtures.cluster()
                 if provider == .aws { cluster.spec.cloud = CloudSpec(provider: .aws, aws: AWSCloudSpec(region: "eu-central-1")) }
                 cluster.spec.assets.source = source
-                return try await harness.create(cluster, yes: false).plan.warnings.filter {
+                return try await harness.create(cluster, yes: false).plan.warnings.map(\.text).filter {
                     $0.contains("MB will be uploaded from this host")
                 }
             }

@@ -86,7 +86,7 @@ import Testing
                 probes.apiURLFailure = failure
                 probes.machines[Harness.controlPlaneNode] = Probes.Machine(MachineProbe.Result(output), sent: Date(), received: Date())
                 let report = ValidationReport(
-                    cluster: "demo", isHealthy: true, conditions: [ValidationReport.Condition(name: "api", summary: "", problems: [])])
+                    cluster: "demo", isHealthy: true, conditions: [ValidationReport.Condition(name: .api, summary: "", problems: [])])
                 return ProbeRules(state: state, probes: probes).adding(to: report).conditions[0].problems.map(\.cause)
             }
             #expect(causes("floating held") == [])
@@ -126,8 +126,8 @@ import Testing
             observation.cluster.workload?.pods.append(pod)
             let starts = ValidationReport.Problem(Address(.node, Harness.worker), "no sandbox", "wait").marked(.podStarts)
             let roots = inspection.report.adding([
-                .init(name: "nodes", summary: "", problems: isCutOff ? [] : [starts]),
-                .init(name: "system-pods", summary: "", problems: [.init(Address(.pod, pod.title), "not ready", "wait")]),
+                .init(name: .nodes, summary: "", problems: isCutOff ? [] : [starts]),
+                .init(name: .systemPods, summary: "", problems: [.init(Address(.pod, pod.title), "not ready", "wait")]),
             ]).grouped(state: inspection.state, observation: observation).rootProblems
             #expect(roots.map(\.address) == ["node/\(Harness.worker)"], "\(roots)")
         }
@@ -141,7 +141,7 @@ import Testing
             pod.node = Harness.controlPlaneNode
             observation.cluster.workload?.pods.append(pod)
             let roots = inspection.report.adding([
-                .init(name: "system-pods", summary: "", problems: [.init(Address(.pod, pod.title), "not ready", "wait")])
+                .init(name: .systemPods, summary: "", problems: [.init(Address(.pod, pod.title), "not ready", "wait")])
             ]).grouped(state: inspection.state, observation: observation).rootProblems
             #expect(roots.map(\.address) == ["machine/\(Harness.worker)"], "\(roots)")
         }
@@ -153,7 +153,7 @@ import Testing
             harness.simulator.machine(name) { $0.faults = [.closedKubeletPort] }
             let inspection = try await ValidateCluster(harness.context).inspect("demo")
             let hung = ValidationReport.Problem(Address(.service, "\(name)/kube-apiserver"), "no answer", "restart it")
-            let roots = inspection.report.adding([.init(name: "api", summary: "", problems: [hung])])
+            let roots = inspection.report.adding([.init(name: .api, summary: "", problems: [hung])])
                 .grouped(state: inspection.state, observation: inspection.observation).rootProblems
             #expect(roots.map(\.problem) == [hung] && roots.first?.consequences.map(\.address) == ["node/\(name)"], "\(roots)")
         }
@@ -175,8 +175,8 @@ import Testing
                 $0.podRefusal = #"pods "a" is forbidden: ValidatingAdmissionPolicy 'team' with binding 'team' denied request: no team"#
             }
             let report = try await ValidateCluster(harness.context, isDeep: true)("demo")
-            let remedies = report.warnings.filter { $0.name == "admission" }.map(\.remedy)
-            #expect(report.isHealthy && !report.conditions.contains { $0.name == "deep" })
+            let remedies = report.warnings.filter { $0.name == .admission }.map(\.remedy.text)
+            #expect(report.isHealthy && !report.conditions.contains { $0.name == .deep })
             #expect(remedies.first?.contains("get validatingadmissionpolicies") == true && remedies.last?.contains("--deep-label") == true)
         }
     }

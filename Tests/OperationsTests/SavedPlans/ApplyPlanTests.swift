@@ -48,7 +48,7 @@ import Testing
             harness.events.watch { if $0.kind == .stepStarted { harness.interrupt.request() } }
             _ = try? await ApplyPlan(harness.context)(file, yes: true) { _ in }
             let report = try await ValidateCluster(harness.other(store: "state").context)("demo")
-            let remedies: [String] = report.rootProblems.map { $0.remedy }
+            let remedies: [String] = report.rootProblems.map { $0.remedy.text }
             let advice = "resume the saved plan first: slipway apply FILE --yes; if the problem remains, "
             #expect(!remedies.isEmpty)
             for remedy in remedies { #expect(remedy.hasPrefix(advice), "\(remedy)") }
@@ -57,7 +57,9 @@ import Testing
 
     @Test func validationAdvisesResumingAPlanThatWasKilledBeforeItsFirstStep() async throws {
         try await Harness.withCluster { harness in
-            func remedies() async throws -> [String] { try await ValidateCluster(harness.context)("demo").rootProblems.map { $0.remedy } }
+            func remedies() async throws -> [String] {
+                try await ValidateCluster(harness.context)("demo").rootProblems.map { $0.remedy.text }
+            }
             let file = try await ApplyPlan(harness.context).plan("demo", spec: Self.larger)
             let runs = try await harness.store.runs("demo")
             // Kill each run one write later, until one has stored the spec.

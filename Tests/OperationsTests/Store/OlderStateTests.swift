@@ -48,7 +48,7 @@ import Testing
             #expect(error.hint?.hasSuffix("slipway update cluster demo --recover") == true, sourceLocation: sourceLocation)
         }
         let report = try await ValidateCluster(harness.context)("demo")
-        #expect(report.conditions.first?.name == "store" && !report.isHealthy, sourceLocation: sourceLocation)
+        #expect(report.conditions.first?.name == .store && !report.isHealthy, sourceLocation: sourceLocation)
         #expect(report.conditions.flatMap(\.problems).allSatisfy { $0.remedy.hasSuffix("--recover") }, sourceLocation: sourceLocation)
         #expect(harness.simulator.changes.all.isEmpty, sourceLocation: sourceLocation)
 

@@ -112,7 +112,7 @@ struct Harness: Sendable {
         simulator.changes.clear()
         let error = try await expectError(.refused, sourceLocation: sourceLocation) { _ = try await delete() }
         let uid = try #require(
-            error.hint?.firstMatch(of: /--uid ([0-9a-f]{8}) --yes/)?.output.1, "\(error)", sourceLocation: sourceLocation)
+            error.hint?.text.firstMatch(of: /--uid ([0-9a-f]{8}) --yes/)?.output.1, "\(error)", sourceLocation: sourceLocation)
         #expect(simulator.changes.all.isEmpty, sourceLocation: sourceLocation)
         return try await DeleteCluster(context)("demo", lostAt: CloudLocation(.local), uid: String(uid), yes: true) { _ in }
     }
@@ -123,8 +123,8 @@ struct Harness: Sendable {
         #expect(report.isHealthy == failed.isEmpty)
         // No autoscaler runs in these tests. `AutoscalerAddonTests` covers that condition.
         return Dictionary(
-            uniqueKeysWithValues: failed.filter { $0.name != "autoscaler" }.map {
-                ($0.name, $0.problems.map { "\($0.address): \($0.cause)" })
+            uniqueKeysWithValues: failed.filter { $0.name != .autoscaler }.map {
+                ($0.name.rawValue, $0.problems.map { "\($0.address): \($0.cause)" })
             })
     }
 

@@ -134,7 +134,7 @@ import Testing
         #expect(try scene.lose("b").survives)
         let outages = try scene.lose("a").findings.filter(\.isOutage).map(\.sentence)
         #expect(outages == (survives ? [] : ["StatefulSet shop/db keeps only 1 of its 3 members, and stays down"]))
-        let remedy = try scene.lose("a").findings.first?.remedy ?? ""
+        let remedy = try scene.lose("a").findings.first?.remedy.text ?? ""
         #expect(remedy.hasPrefix("spread its members evenly over at least three zones") == !survives)
     }
 
@@ -180,7 +180,7 @@ import Testing
         scene.deploy("old", on: ["a1"], kind: "ReplicationController")
         scene.deploy("patient", on: ["b1"], toleration: nil)
         #expect(try scene.lose("a1").findings.first?.remedy.contains("annotate its pods with") == true)
-        let remedies: [String] = try scene.lose("b1").findings.map(\.remedy)
+        let remedies: [String] = try scene.lose("b1").findings.map(\.remedy.text)
         #expect(remedies.contains { $0.contains("annotate it with") })
         // The API server rejects tolerationSeconds with any other effect.
         #expect(remedies.contains { $0.contains("effect: NoExecute and tolerationSeconds") })

@@ -11,7 +11,7 @@ import Testing
     private func problems(_ backups: BackupSpec, _ change: (inout HostFacts) -> Void) throws -> [String] {
         var cluster = Fixtures.cluster()
         cluster.spec.backups = backups
-        return try ModelCluster.problems("etcd", of: cluster, after: change).map(\.cause)
+        return try ModelCluster.problems(.etcd, of: cluster, after: change).map(\.cause)
     }
 
     @Test func backupIsOverdueAfterTwoIntervals() throws {
@@ -31,7 +31,7 @@ import Testing
             let warnings = HealthWarnings(
                 desired: model.desired, state: model.state, observation: model.observation, probes: Probes(), history: .init(),
                 now: model.now)
-            #expect(warnings.all.contains { $0.name == "backup" } == warns)
+            #expect(warnings.all.contains { $0.name == .backup } == warns)
         }
     }
 

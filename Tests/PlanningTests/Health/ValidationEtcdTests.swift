@@ -7,7 +7,7 @@ import Testing
 /// A restore discards data, so `validate` may suggest one only if etcd itself reports that it has no leader.
 @Suite struct ValidationEtcdTests {
     private func remedies(_ change: (inout HostFacts) -> Void) throws -> [String] {
-        try ModelCluster.problems("etcd", of: Fixtures.cluster(), after: change).map(\.remedy)
+        try ModelCluster.problems(.etcd, of: Fixtures.cluster(), after: change).map(\.remedy.text)
     }
 
     @Test func leaderlessEtcdSuggestsARestore() throws {
@@ -43,10 +43,10 @@ import Testing
         let roots = Validation.report(
             desired: model.desired, state: model.state, observation: seen, content: ModelCluster.content, now: model.now
         ).grouped(state: model.state, observation: seen).rootProblems.filter {
-            $0.address.contains(name) && ["etcd", "api"].contains($0.condition)
+            $0.address.machine == name && [.etcd, .api].contains($0.condition)
         }
         #expect(roots.map(\.address) == ["etcd/\(name)"], "\(roots)")
         #expect(roots.first?.remedy.hasPrefix("check that TCP port 2380 is open") == true)
-        #expect(roots.first?.consequences.contains { $0.condition == "api" } == true)
+        #expect(roots.first?.consequences.contains { $0.condition == .api } == true)
     }
 }

@@ -57,7 +57,8 @@ import Testing
         }
         let kept = try plan(deleting: false)
         #expect(!kept.steps.contains { $0.action.name == .deleteVolume })
-        let others = "keeping volumes that have the cluster's name but not its uid, and may belong to another cluster: vol-2 (20 GiB)"
+        let others: Advice =
+            "keeping volumes that have the cluster's name but not its uid, and may belong to another cluster: vol-2 (20 GiB)"
         #expect(
             kept.warnings == [
                 "volumes are kept with their data, and are still billed, unless you pass --delete-volumes: vol-1 (10 GiB for default/data-0)",

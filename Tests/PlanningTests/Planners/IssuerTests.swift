@@ -87,9 +87,9 @@ import Testing
         var model = ModelCluster(cluster(store: "s3://tokens"))
         try model.converge()
         model.desired.spec.cloud.aws?.issuerURL = "https://id.example.com"
-        let same: [String] = try model.plan().warnings
+        let same: [Advice] = try model.plan().warnings
         model.desired.spec.cloud.aws?.issuerStore = "s3://tokens/new"
-        let other: [String] = try model.plan().warnings
+        let other: [Advice] = try model.plan().warnings
         #expect(same.contains { $0.contains("another prefix") })
         #expect(!other.contains { $0.contains("another prefix") })
     }

@@ -6,7 +6,7 @@ import Testing
 extension ModelCluster {
     /// Creates the cluster, changes what its first control plane machine reports, and returns the problems of one condition.
     static func problems(
-        _ condition: String, of cluster: Cluster, after change: (inout HostFacts) -> Void
+        _ condition: ValidationReport.Condition.Name, of cluster: Cluster, after change: (inout HostFacts) -> Void
     ) throws -> [ValidationReport.Problem] {
         var model = ModelCluster(cluster)
         try model.converge()

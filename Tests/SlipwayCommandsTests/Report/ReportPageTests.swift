@@ -10,11 +10,11 @@ import Testing
     /// A report with `text` in every field that comes from a user or a machine.
     static func report(text: String) -> ClusterReport {
         var report = ClusterReport(cluster: text, time: Date(timeIntervalSince1970: 1_800_000_000))
-        let problem = ValidationReport.Problem(address: text, cause: text, remedy: text)
+        let problem = ValidationReport.Problem(address: Address(.node, text), cause: text, remedy: "\(text)")
         report.validation = ValidationReport(
-            cluster: text, isHealthy: false, conditions: [.init(name: text, summary: text, problems: [problem, problem])],
-            warnings: [.init(name: text, address: text, cause: "warning \(text)", remedy: text)],
-            rootProblems: [.init(condition: text, address: text, cause: text, remedy: text)])
+            cluster: text, isHealthy: false, conditions: [.init(name: .nodes, summary: text, problems: [problem, problem])],
+            warnings: [.init(name: .budget, address: Address(.node, text), cause: "warning \(text)", remedy: "\(text)")],
+            rootProblems: [.init(condition: .nodes, address: Address(.node, text), cause: text, remedy: "\(text)")])
         report.machines = [
             ReportedMachine(
                 name: text, pool: text, zone: text, role: .worker, instanceType: text, address: text, release: text, health: .unhealthy,

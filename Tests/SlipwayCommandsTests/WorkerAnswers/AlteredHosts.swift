@@ -16,17 +16,17 @@ struct AlteredHosts: HostAccess {
     }
 
     let simulator: Simulator
-    let alter: @Sendable (Request, HostResult) -> HostResult
+    let alter: @Sendable (Request, HostResult) throws -> HostResult
 
     func run(_ script: HostScript, on host: HostEndpoint, input: [UInt8], timeout: Duration) async throws -> HostResult {
         let result = try await simulator.run(script, on: host, input: input, timeout: timeout)
-        return alter(Request(machine: host.machine, name: script.name, script: script.text, input: input), result)
+        return try alter(Request(machine: host.machine, name: script.name, script: script.text, input: input), result)
     }
 
     func upload(_ content: HostFileContent, to path: String, mode: UInt16, on host: HostEndpoint, timeout: Duration) async throws {
         try await simulator.upload(content, to: path, mode: mode, on: host, timeout: timeout)
         let bytes: [UInt8] = if case .bytes(let bytes) = content { bytes } else { [] }
-        _ = alter(Request(machine: host.machine, script: path, input: bytes), HostResult(printing: ""))
+        _ = try alter(Request(machine: host.machine, script: path, input: bytes), HostResult(printing: ""))
     }
 
     func close() async {}

@@ -5,37 +5,37 @@ import SpecFormat
 /// Explains a command line that doesn't parse, if it has a typo or another tool's command whose equivalent is different.
 enum CommandLineAdvice {
     /// Advice for commands that Slipway doesn't have. An entry applies if one of its `words` follows the command `after`.
-    private static let commands: [(words: Set<String>, after: String, advice: String)] = [
-        (["all"], "get", "the spec includes the pools: slipway get spec NAME"),
+    private static let commands: [(words: Set<String>, after: String, advice: Advice)] = [
+        (["all"], "get", "the spec includes the pools: \(slipway: "get spec NAME")"),
         (
             ["keypairs", "keypair", "secrets", "secret"], "get",
-            "secrets stay encrypted in the store; for access: slipway export kubeconfig NAME"
+            "secrets stay encrypted in the store; for access: \(slipway: "export kubeconfig NAME")"
         ),
-        (["sshpublickey", "sshpublickeys"], "get", "the keys are in access.sshPublicKeys: slipway get spec NAME"),
-        (["nodes", "node"], "get", "for the machines and their nodes: slipway get machines NAME"),
-        (["ig", "instancegroup", "instancegroups", "pool"], "edit", "the spec includes the pools: slipway edit cluster NAME"),
-        (["ig", "instancegroup", "pool"], "set", "address the pool in the spec: slipway set cluster NAME pools.POOL.count=3"),
-        (["secret"], "create", "for a registry's password: slipway login registry NAME REGISTRY --username USER"),
-        (["sshpublickey"], "create", "add the key to access.sshPublicKeys: slipway edit cluster NAME"),
-        (["keypair"], "create", "to replace keys and authorities: slipway rotate cluster NAME --all"),
-        (["promote", "distrust", "trust"], "", "to replace keys and authorities: slipway rotate cluster NAME --all"),
-        (["toolbox", "dump"], "", "to collect the state and logs: slipway report NAME"),
-        (["scale"], "", "change the pool's count, then update: slipway set cluster NAME pools.POOL.count=3"),
-        (["destroy", "reset"], "", "slipway delete cluster NAME"),
-        (["list", "ls"], "", "slipway get clusters"),
-        (["describe", "show"], "", "slipway status NAME"),
+        (["sshpublickey", "sshpublickeys"], "get", "the keys are in access.sshPublicKeys: \(slipway: "get spec NAME")"),
+        (["nodes", "node"], "get", "for the machines and their nodes: \(slipway: "get machines NAME")"),
+        (["ig", "instancegroup", "instancegroups", "pool"], "edit", "the spec includes the pools: \(slipway: "edit cluster NAME")"),
+        (["ig", "instancegroup", "pool"], "set", "address the pool in the spec: \(slipway: "set cluster NAME pools.POOL.count=3")"),
+        (["secret"], "create", "for a registry's password: \(slipway: "login registry NAME REGISTRY --username USER")"),
+        (["sshpublickey"], "create", "add the key to access.sshPublicKeys: \(slipway: "edit cluster NAME")"),
+        (["keypair"], "create", "to replace keys and authorities: \(slipway: "rotate cluster NAME --all")"),
+        (["promote", "distrust", "trust"], "", "to replace keys and authorities: \(slipway: "rotate cluster NAME --all")"),
+        (["toolbox", "dump"], "", "to collect the state and logs: \(slipway: "report NAME")"),
+        (["scale"], "", "change the pool's count, then update: \(slipway: "set cluster NAME pools.POOL.count=3")"),
+        (["destroy", "reset"], "", "\(slipway: "delete cluster NAME")"),
+        (["list", "ls"], "", "\(slipway: "get clusters")"),
+        (["describe", "show"], "", "\(slipway: "status NAME")"),
         (["logs", "log"], "", logs), (["logs", "log"], "get", logs),
-        (["diff"], "", "a command without --yes shows its changes: slipway apply -f FILE"),
-        (["kubeconfig"], "", "slipway export kubeconfig NAME"), (["kubeconfig"], "get", "slipway export kubeconfig NAME"),
-        (["node", "nodes", "nodegroup", "nodepool", "machine"], "create", "workers come in pools: slipway create pool NAME POOL"),
-        (["nodegroup", "nodepool"], "delete", "slipway delete pool NAME POOL"),
-        (["node", "nodes"], "delete", "slipway delete machine NAME MACHINE"),
+        (["diff"], "", "a command without --yes shows its changes: \(slipway: "apply -f FILE")"),
+        (["kubeconfig"], "", "\(slipway: "export kubeconfig NAME")"), (["kubeconfig"], "get", "\(slipway: "export kubeconfig NAME")"),
+        (["node", "nodes", "nodegroup", "nodepool", "machine"], "create", "workers come in pools: \(slipway: "create pool NAME POOL")"),
+        (["nodegroup", "nodepool"], "delete", "\(slipway: "delete pool NAME POOL")"),
+        (["node", "nodes"], "delete", "\(slipway: "delete machine NAME MACHINE")"),
     ]
 
-    private static let logs = "for Slipway's runs: slipway get runs NAME; for the machines' logs: slipway report NAME"
+    private static let logs: Advice = "for Slipway's runs: \(slipway: "get runs NAME"); for the machines' logs: \(slipway: "report NAME")"
 
     /// Advice for other tools' options. An entry applies to every command that has the `equivalent` instead.
-    private static let foreignOptions: [(options: Set<String>, equivalent: String, advice: String)] = [
+    private static let foreignOptions: [(options: Set<String>, equivalent: String, advice: Advice)] = [
         (["--config", "--config-file", "-c", "--filename"], "--file", "name the spec with -f"),
         (["--provider"], "--cloud", "use --cloud"),
         (["--auto-approve", "-auto-approve", "--approve"], "--yes", "use --yes"),
@@ -48,7 +48,7 @@ enum CommandLineAdvice {
     }
 
     /// Advice for options that Slipway doesn't have, keyed by the command that was given the option.
-    private static let options: [String: [(options: Set<String>, advice: String)]] = [
+    private static let options: [String: [(options: Set<String>, advice: Advice)]] = [
         "rolling-update cluster": [
             (["--cloudonly"], "machines are always drained first; if pods can't be evicted, use --force-drain"),
             (
@@ -56,12 +56,12 @@ enum CommandLineAdvice {
                 "leave it out: Slipway waits until each machine is healthy and its pods run again"
             ),
         ],
-        "edit cluster": [(["--set", "--unset"], "slipway set cluster NAME PATH=VALUE")],
+        "edit cluster": [(["--set", "--unset"], "\(slipway: "set cluster NAME PATH=VALUE")")],
         "update cluster": [
-            (["--target", "--out"], "slipway plan cluster NAME --target terraform --out FOLDER"),
+            (["--target", "--out"], "\(slipway: "plan cluster NAME --target terraform --out FOLDER")"),
             (
                 ["--admin", "--create-kube-config", "--user"],
-                "the first build exports a kubeconfig; for another: slipway export kubeconfig NAME"
+                "the first build exports a kubeconfig; for another: \(slipway: "export kubeconfig NAME")"
             ),
         ],
         "create cluster": [
@@ -72,21 +72,23 @@ enum CommandLineAdvice {
             (["--cloud-labels"], inSpec("cloud.aws.tags")), (["--ssh-access"], "--access covers both the API and SSH"),
         ],
         "create pool": [(["--subnet"], "use --zones"), (["--role"], "leave it out: pools have workers")],
-        "delete cluster": [(["--unregister"], "to move the state instead of deleting the cluster: slipway state move NAME --to STORE")],
-        "export kubeconfig": [
-            (["--all"], "export each cluster by its name; to list them: slipway get clusters"), (["--user"], "use --as"),
+        "delete cluster": [
+            (["--unregister"], "to move the state instead of deleting the cluster: \(slipway: "state move NAME --to STORE")")
         ],
-        "replace": [(["--force"], "to create a cluster that doesn't exist: slipway create cluster -f FILE")],
+        "export kubeconfig": [
+            (["--all"], "export each cluster by its name; to list them: \(slipway: "get clusters")"), (["--user"], "use --as"),
+        ],
+        "replace": [(["--force"], "to create a cluster that doesn't exist: \(slipway: "create cluster -f FILE")")],
     ]
 
-    private static func inSpec(_ field: String) -> String {
+    private static func inSpec(_ field: String) -> Advice {
         "set \(field) in a spec file; add --dry-run -o yaml to get one from the other flags"
     }
 
     /// Returns the error to report, or nil if the parser's own message is the best there is.
     static func error(for arguments: [String]) -> SlipwayError? {
         let path = CommandPath(arguments)
-        func usage(_ cause: String, _ hint: String) -> SlipwayError {
+        func usage(_ cause: String, _ hint: Advice) -> SlipwayError {
             SlipwayError(.usage, doing: "reading the command line", cause: cause, hint: hint)
         }
         let command = (["slipway"] + path.words).joined(separator: " ")
@@ -100,7 +102,8 @@ enum CommandLineAdvice {
             }
             let operands = path.rest.prefix { !$0.hasPrefix("-") }
             if ["get pools", "get machines"].contains(path.text), operands.count > 1, let cluster = operands.first {
-                return usage("\(command) takes only the cluster's name, and lists them all", "\(command) \(cluster.shellWord)")
+                return usage(
+                    "\(command) takes only the cluster's name, and lists them all", "\(slipway: "\(words: path.words) \(cluster)")")
             }
             // A mistyped subcommand has been taken for the cluster's name.
             let verb = CommandPath(Array(path.words.dropLast()))
@@ -108,7 +111,7 @@ enum CommandLineAdvice {
                 let word = operands.first, let near = Suggestion.nearest(to: word, among: verb.subcommands)
             else { return nil }
             let corrected: [String] = verb.words + [near] + operands.dropFirst()
-            return usage("slipway \(verb.text) has no command \(TerminalText.quoted(word))", "slipway \(corrected.shellWords)")
+            return usage("slipway \(verb.text) has no command \(TerminalText.quoted(word))", "\(slipway: "\(words: corrected)")")
         }
         guard let word = path.rest.first, !word.hasPrefix("-") else {
             guard !path.words.isEmpty, !path.rest.contains(where: path.subcommands.contains) else { return nil }
@@ -116,7 +119,7 @@ enum CommandLineAdvice {
         }
         let cause = "\(command) has no command \(TerminalText.quoted(word))"
         if let match = commands.first(where: { $0.after == path.text && $0.words.contains(word) }) { return usage(cause, match.advice) }
-        func suggesting(_ rest: [String]) -> SlipwayError { usage(cause, "\(command) \(rest.shellWords)") }
+        func suggesting(_ rest: [String]) -> SlipwayError { usage(cause, "\(slipway: "\(words: path.words + rest)")") }
         // Options aren't repeated, because one may hold a secret.
         let operands = Array(path.rest.prefix { !$0.hasPrefix("-") })
         if let near = Suggestion.nearest(to: word, among: path.subcommands) { return suggesting([near] + operands.dropFirst()) }

@@ -24,7 +24,7 @@ enum DefaultCluster {
             if names.isEmpty, path.words == ["status"] {
                 throw SlipwayError(
                     .notFound, doing: "choosing a cluster", cause: "\(store.location) has no clusters",
-                    hint: "choose another store with --state, or create a cluster: slipway create cluster NAME")
+                    hint: "choose another store with --state, or create a cluster: \(slipway: "create cluster NAME")")
             }
             cause += ", and \(store.location) has " + (names.isEmpty ? "none" : "\(names.count) clusters: \(names.joined(separator: ", "))")
         }
@@ -32,7 +32,7 @@ enum DefaultCluster {
         let file = path.accepts("--file") ? ", give a spec file with -f," : ""
         throw SlipwayError(
             .usage, doing: "reading the command line", cause: cause,
-            hint: "add its name after '\(path.text)'\(file) or set $\(variable); to list the names: slipway get clusters")
+            hint: "add its name after '\(path.text)'\(file) or set $\(variable); to list the names: \(slipway: "get clusters")")
     }
 }
 

@@ -1,9 +1,10 @@
+import ArgumentParser
 import ClusterModel
 import Foundation
 
 /// The options of the running command that select its store, key and spec.
 ///
-/// Code that gives advice writes a bare `slipway update cluster NAME`, and `Console` and `Render` pass it through `complete`. Without these
+/// Code that gives advice names a bare `slipway update cluster NAME`, and `Console` and `Render` pass it through `complete`. Without these
 /// options, a pasted command would act on a cluster of the same name in the default store.
 struct Invocation: Sendable {
     private static let storeOptions = ["--state", "--key-file", "--passphrase-file", "--kms-key"]
@@ -40,51 +41,46 @@ struct Invocation: Sendable {
         return ShellCommand(["sudo"] + options + [program] + words)
     }
 
-    /// Adds the options to each Slipway command in the text that accepts them and doesn't have them yet.
-    func complete(_ advice: String) -> String {
+    /// Adds the options to each Slipway command in the advice that accepts them and doesn't have them yet.
+    func complete(_ advice: Advice) -> Advice {
         guard !files.isEmpty || Self.storeOptions.contains(where: { words.value(of: $0) != nil }) else { return advice }
-        var result = ""
-        var rest = advice[...]
         var followsEdit = false
-        while let program = rest.firstRange(of: "slipway ") {
-            let before = advice[..<program.lowerBound]
-            result += rest[..<program.upperBound]
-            rest = rest[program.upperBound...]
-            guard before.last.map({ " \n(`".contains($0) }) ?? true, let command = PrintedCommand(rest) else { continue }
-            // What has to be done first prepares for the file's change, and would be refused too if it included that change.
-            let lead = before.split(omittingEmptySubsequences: false) { $0 == ";" || $0 == "\n" }.last ?? ""
-            let isPreparation = lead.hasSuffix(" first: ") || command.clause.last == "first"
-            var added = followsEdit || isPreparation || !takesFiles(command) ? [] : fileWords
-            added += storeWords(for: command)
-            var end = command.end
-            if let placeholder = command.file, placeholder == "FILE", !files.isEmpty, !files.contains("-") {
-                result += rest[..<placeholder.startIndex] + ShellCommand(Array(fileWords.dropFirst())).description
-                rest = rest[placeholder.endIndex...]
-                end = max(end, placeholder.endIndex)
+        return advice.updatingCommands { command in
+            guard command.words.first == "slipway" else { return }
+            var own = Array(command.words.prefix { $0 != "--" })
+            let remote = command.words.dropFirst(own.count)
+            let path = CommandPath(Array(own.dropFirst()))
+            guard let verb = path.words.first else { return }
+            let lacking = Self.options(of: path, missingFrom: own)
+            if let index = own.firstRange(of: ["-f", "FILE"]), !files.isEmpty, !files.contains("-") {
+                own.replaceSubrange(index, with: fileWords)
             }
-            result += rest[..<end] + (added.isEmpty ? "" : " \(ShellCommand(added))")
-            rest = rest[end...]
-            if Self.editingVerbs.contains(command.path[0]) { followsEdit = true }
+            if !followsEdit, !command.isPreparation, lacking.contains("--file"), sharesFiles(with: path.words) { own += fileWords }
+            let options = Self.storeOptions + (own.contains("--recover") ? ["--ssh-key"] : [])
+            command.words = own + options.filter(lacking.contains).flatMap(arguments(for:)) + remote
+            if Self.editingVerbs.contains(verb) { followsEdit = true }
         }
-        return result + rest
+    }
+
+    /// Returns every spelling of the options that a command accepts, and that aren't among the words.
+    private static func options(of path: CommandPath, missingFrom words: [String]) -> Set<String> {
+        let implied: [String] = path.command.configuration.defaultSubcommand.map { [$0._commandName] } ?? []
+        let given = Set(words.map { String($0.prefix { $0 != "=" }) })
+        return Set(CommandPath(path.words + implied).arguments.map(\.flags).filter(given.isDisjoint).joined())
     }
 
     private var fileWords: [String] { files.flatMap { ["-f", $0] } }
 
     /// Other commands store the file's spec at once, or use `-f` for something else.
-    private func takesFiles(_ command: PrintedCommand) -> Bool {
+    private func sharesFiles(with path: [String]) -> Bool {
         let verb = words.first ?? ""
-        guard command.lacks("--file") else { return false }
-        if words.starts(with: ["validate", "cluster"]), command.path == ["validate", "cluster"] { return true }
-        return Self.planningVerbs.contains(command.path[0]) && (Self.planningVerbs.contains(verb) || ["validate", "apply"].contains(verb))
+        if words.starts(with: ["validate", "cluster"]), path == ["validate", "cluster"] { return true }
+        return Self.planningVerbs.contains(path[0]) && (Self.planningVerbs.contains(verb) || ["validate", "apply"].contains(verb))
     }
 
-    private func storeWords(for command: PrintedCommand) -> [String] {
-        let options = Self.storeOptions + (command.has("--recover") ? ["--ssh-key"] : [])
-        return options.filter(command.lacks).flatMap { option -> [String] in
-            guard let value = words.value(of: option) else { return [] }
-            // On its own, such a value would be read as an option.
-            return value.hasPrefix("-") && value != "-" ? ["\(option)=\(value)"] : [option, value]
-        }
+    private func arguments(for option: String) -> [String] {
+        guard let value = words.value(of: option) else { return [] }
+        // On its own, such a value would be read as an option.
+        return value.hasPrefix("-") && value != "-" ? ["\(option)=\(value)"] : [option, value]
     }
 }

@@ -110,7 +110,8 @@ struct CreateClusterCommand: AsyncParsableCommand {
         guard given.allSatisfy({ $0 == nil }) else {
             throw SlipwayError(
                 .usage, doing: "reading the command line", cause: "-f can't be combined with flags that describe the cluster",
-                hint: "use one or the other; slipway create cluster \(name ?? "NAME") FLAGS --dry-run -o yaml turns flags into a file")
+                hint: "use one or the other; \(slipway: "create cluster \(name ?? "NAME") FLAGS --dry-run -o yaml") turns flags into a file"
+            )
         }
         var cluster = try await SpecFile.read(files, name: name, console: console)
         if let assets { cluster.spec.assets.source = try AssetSources.canonical(assets) }

@@ -44,7 +44,7 @@ struct CreatePoolCommand: AsyncParsableCommand {
             if let old = stored.spec.pools.first(where: { $0.name == pool }), !changed.spec.pools.contains(old) {
                 throw SlipwayError(
                     .exists, at: Address(.cluster, name), doing: "adding the pool", cause: "it has a pool '\(pool)' with other settings",
-                    hint: "choose another name, or change that pool: slipway set cluster \(name) pools.\(pool).count=N")
+                    hint: "choose another name, or change that pool: \(slipway: "set cluster \(name) pools.\(pool).count=N")")
             }
             try preview.finish(try await AddPool(context)(pool, in: changed, basis: stored, yes: run.yes) { preview.show($0) })
         }

@@ -43,7 +43,7 @@ struct InitCommand: AsyncParsableCommand {
         guard out != "-" else { return console.print(spec.text) }
         try write(Array(spec.text.utf8))
         let edit = spec.missingField.map { "fill in \($0), then" } ?? "next"
-        console.say("wrote \(out); \(edit): \(command: "slipway apply -f \(out)")")
+        console.say("wrote \(out); \(edit): \(slipway: "apply -f \(out)")")
     }
 
     private func write(_ bytes: [UInt8]) throws {

@@ -26,7 +26,7 @@ struct ExclusiveEdit {
         }
     }
 
-    private static let hint = "set $KUBECONFIG to another file"
+    private static let hint: Advice = "set $KUBECONFIG to another file"
 
     private func run(_ change: (String?) throws -> String?) throws {
         let lock = try lock()

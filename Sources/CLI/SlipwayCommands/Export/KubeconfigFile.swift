@@ -52,7 +52,7 @@ struct KubeconfigFile: Sendable {
             throw SlipwayError(
                 error.code, at: Address(.kubeconfig, cluster), doing: "adding the cluster to your kubeconfig",
                 cause: "cluster \(cluster) was created and is healthy, but its kubeconfig could not be written: \(error.cause)",
-                hint: "set $KUBECONFIG to a file that can be written, then: slipway export kubeconfig \(cluster)")
+                hint: "set $KUBECONFIG to a file that can be written, then: \(slipway: "export kubeconfig \(cluster)")")
         }
     }
 

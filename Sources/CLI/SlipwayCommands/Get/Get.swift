@@ -55,7 +55,7 @@ struct GetClusters: AsyncParsableCommand {
             let problems = list.items.compactMap { cluster in
                 cluster.problem.map { problem in
                     "\(cluster.name): \(problem)\n"
-                        + Console.current.invocation.complete("  slipway get cluster \(cluster.name) suggests a fix")
+                        + Console.current.invocation.complete("  \(slipway: "get cluster \(cluster.name)") suggests a fix").text
                 }
             }
             return table.withKeepers(of: list.items).text + problems.map { "\n\($0)\n" }.joined()

@@ -66,7 +66,7 @@ struct GetAssets: AsyncParsableCommand {
         let console = commandEnvironment.console
         let spec = file.isEmpty ? nil : try await SpecFile.read(file, console: console).spec
         let board = output == .table ? DownloadDisplay(console, page: commandEnvironment.terminal) : nil
-        let lines = DownloadLog { console.say($0) }
+        let lines = DownloadLog { console.quote($0) }
         let source = try AssetSources.resolve(
             assets ?? commandEnvironment.variable("SLIPWAY_ASSETS") ?? AssetSources.official, architecture: arch ?? .host,
             cacheRoot: AssetCache.defaultRoot(environment: commandEnvironment.environment), environment: commandEnvironment.environment
@@ -74,7 +74,7 @@ struct GetAssets: AsyncParsableCommand {
             if let board { board.show(progress) } else { lines.show(progress) }
         }
         let interrupt = Interrupt()
-        let signals = commandEnvironment.handlesSignals ? Signals(interrupt) { console.say($0) } : nil
+        let signals = commandEnvironment.handlesSignals ? Signals(interrupt) { console.quote($0) } : nil
         defer { signals?.stop() }
         let items: [Item]
         do {

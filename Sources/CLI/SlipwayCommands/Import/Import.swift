@@ -37,12 +37,12 @@ struct ImportKopsCommand: AsyncParsableCommand {
         let input = CommandEnvironment.current.input
         let imported = try await BlockingWork.run { [paths, name, vpc] in
             let sources = paths.map { $0 == "-" ? "standard input" : $0 }
-            let files = try zip(paths, sources).flatMap { try KopsFiles.read($0, called: $1, input: input, notice: { console.say($0) }) }
+            let files = try zip(paths, sources).flatMap { try KopsFiles.read($0, called: $1, input: input, notice: { console.quote($0) }) }
             let source = sources.joined(separator: ", ")
             return try ImportedCluster(files, source: source, name: name, vpc: vpc)
         }
         console.print(try Render.text("ImportReport", imported.report, as: output) { imported.yaml })
-        if output == .table { console.say(ImportReportText.text(imported.report, page: console.messages)) }
+        if output == .table { console.quote(ImportReportText.text(imported.report, page: console.messages)) }
         if strict, !imported.report.lost.isEmpty { throw SilentExit.no }
     }
 }

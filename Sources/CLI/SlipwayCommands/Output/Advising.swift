@@ -5,7 +5,7 @@ import SpecFormat
 
 /// A value with advice that may contain commands. Its other fields can quote pods, logs and files, and are printed as they are.
 protocol Advising {
-    mutating func rewriteAdvice(_ rewrite: (String) -> String)
+    mutating func rewriteAdvice(_ rewrite: (Advice) -> Advice)
 }
 
 extension Advising {
@@ -18,59 +18,57 @@ extension Advising {
 }
 
 extension Array: Advising where Element: Advising {
-    mutating func rewriteAdvice(_ rewrite: (String) -> String) {
+    mutating func rewriteAdvice(_ rewrite: (Advice) -> Advice) {
         for index in indices { self[index].rewriteAdvice(rewrite) }
     }
 }
 
 extension Render.List: Advising where Item: Advising {
-    mutating func rewriteAdvice(_ rewrite: (String) -> String) { items.rewriteAdvice(rewrite) }
+    mutating func rewriteAdvice(_ rewrite: (Advice) -> Advice) { items.rewriteAdvice(rewrite) }
 }
 
 extension SlipwayError: Advising {
-    mutating func rewriteAdvice(_ rewrite: (String) -> String) { hint = hint.map(rewrite) }
+    mutating func rewriteAdvice(_ rewrite: (Advice) -> Advice) { hint = hint.map(rewrite) }
 }
 
 extension Diagnostic: Advising {
-    mutating func rewriteAdvice(_ rewrite: (String) -> String) { suggestion = suggestion.map(rewrite) }
+    mutating func rewriteAdvice(_ rewrite: (Advice) -> Advice) { suggestion = suggestion.map(rewrite) }
 }
 
 extension RunEvent: Advising {
     /// The events of steps quote machines and pods. The hint of a step that failed is printed with its error.
-    mutating func rewriteAdvice(_ rewrite: (String) -> String) {
-        if kind == .message { message = rewrite(message) }
+    mutating func rewriteAdvice(_ rewrite: (Advice) -> Advice) {
+        if let advice { message = rewrite(advice).text }
     }
 }
 
 extension Plan: Advising {
-    mutating func rewriteAdvice(_ rewrite: (String) -> String) {
+    mutating func rewriteAdvice(_ rewrite: (Advice) -> Advice) {
         warnings = warnings.map(rewrite)
         notes = notes?.map(rewrite)
-        if let unknown = forecast?.unknown { forecast?.unknown = unknown.map(rewrite) }
     }
 }
 
 extension ValidationReport.Problem: Advising {
-    mutating func rewriteAdvice(_ rewrite: (String) -> String) {
+    mutating func rewriteAdvice(_ rewrite: (Advice) -> Advice) {
         remedy = rewrite(remedy)
-        // This cause repeats the keeper's own advice.
-        if kind == .heldKeeper { cause = rewrite(cause) }
+        if let quotation { cause = rewrite(quotation).text }
     }
 }
 
 extension ValidationReport.RootProblem: Advising {
-    mutating func rewriteAdvice(_ rewrite: (String) -> String) {
+    mutating func rewriteAdvice(_ rewrite: (Advice) -> Advice) {
         remedy = rewrite(remedy)
-        if condition == "keeper" { cause = rewrite(cause) }
+        if let quotation { cause = rewrite(quotation).text }
     }
 }
 
 extension ValidationReport.Warning: Advising {
-    mutating func rewriteAdvice(_ rewrite: (String) -> String) { remedy = rewrite(remedy) }
+    mutating func rewriteAdvice(_ rewrite: (Advice) -> Advice) { remedy = rewrite(remedy) }
 }
 
 extension ValidationReport: Advising {
-    mutating func rewriteAdvice(_ rewrite: (String) -> String) {
+    mutating func rewriteAdvice(_ rewrite: (Advice) -> Advice) {
         for index in conditions.indices { conditions[index].problems.rewriteAdvice(rewrite) }
         warnings.rewriteAdvice(rewrite)
         rootProblems.rewriteAdvice(rewrite)
@@ -78,11 +76,11 @@ extension ValidationReport: Advising {
 }
 
 extension SetupCheck: Advising {
-    mutating func rewriteAdvice(_ rewrite: (String) -> String) { remedy = remedy.map(rewrite) }
+    mutating func rewriteAdvice(_ rewrite: (Advice) -> Advice) { remedy = remedy.map(rewrite) }
 }
 
 extension HostReport: Advising {
-    mutating func rewriteAdvice(_ rewrite: (String) -> String) {
+    mutating func rewriteAdvice(_ rewrite: (Advice) -> Advice) {
         for host in hosts.indices {
             for (index, finding) in hosts[host].findings.enumerated() { hosts[host].findings[index].remedy = rewrite(finding.remedy) }
         }
@@ -90,17 +88,16 @@ extension HostReport: Advising {
 }
 
 extension Inspect.ClusterSummary: Advising {
-    mutating func rewriteAdvice(_ rewrite: (String) -> String) {
+    mutating func rewriteAdvice(_ rewrite: (Advice) -> Advice) {
         if let detail = keeper?.detail { keeper?.detail = rewrite(detail) }
     }
 }
 
 extension ClusterStatus: Advising {
-    mutating func rewriteAdvice(_ rewrite: (String) -> String) {
+    mutating func rewriteAdvice(_ rewrite: (Advice) -> Advice) {
         cluster.rewriteAdvice(rewrite)
         problems.rewriteAdvice(rewrite)
         rootProblems.rewriteAdvice(rewrite)
         warnings.rewriteAdvice(rewrite)
-        planningError = planningError.map(rewrite)
     }
 }

@@ -48,7 +48,7 @@ struct Console: Sendable {
     }
 
     /// Prints a message to standard error. Commands in it get the options of the invocation.
-    func say(_ text: String) { quote(invocation.complete(text)) }
+    func say(_ advice: Advice) { quote(invocation.complete(advice).text) }
 
     /// Prints a message that includes the text of a user, a pod or a machine, which must not be taken for a command.
     func quote(_ text: String) {
@@ -65,7 +65,7 @@ struct Console: Sendable {
     func say(_ failure: RunFailure) {
         guard json != nil else { return quote(ErrorText.text(failure, page: messages, invocation: invocation)) }
         for error in failure.report.errors { say(error) }
-        if let left = ErrorText.left(failure) { say(left) }
+        if let left = ErrorText.left(failure) { quote(left) }
     }
 
     func say(_ diagnostics: SpecDiagnostics) {

@@ -10,7 +10,7 @@ enum ErrorText {
             lines.append("  \(heading):")
             lines += quoted.map { trimmingEnd("    | \($0)") }
         }
-        if let hint = error.hint { lines.append(labelled("  try: ", .bold, hint, page: page)) }
+        if let hint = error.hint { lines.append(labelled("  try: ", .bold, hint.text, page: page)) }
         return lines.joined(separator: "\n")
     }
 

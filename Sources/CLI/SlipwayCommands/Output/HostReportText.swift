@@ -8,7 +8,7 @@ enum HostReportText {
             if host.findings.isEmpty { table.add("\(host.address)", host.pool, "ok", "all", host.machine ?? host.system ?? "") }
             for finding in host.findings {
                 table.add("\(host.address)", host.pool, finding.severity == .error ? "FAILED" : "warning", finding.check, finding.cause)
-                table.add("", "", "", "", "-> \(finding.remedy)")
+                table.add("", "", "", "", "-> \(finding.remedy.text)")
             }
         }
         let failed = report.hosts.count { !$0.errors.isEmpty }

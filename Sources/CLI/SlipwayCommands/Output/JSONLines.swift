@@ -70,7 +70,7 @@ struct JSONLines: Sendable {
         var address: Address?
         var doing: String?
         var cause: String?
-        var hint: String?
+        var hint: Advice?
         var log: [String]?
         var events: [String]?
         /// The location of a diagnostic in a spec file.

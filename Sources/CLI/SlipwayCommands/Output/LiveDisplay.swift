@@ -62,7 +62,7 @@ final class LiveDisplay: Sendable {
     /// Prints a message above the tree.
     func say(_ text: String) {
         state.withLock { state in
-            guard state.view != nil else { return console.say(text) }
+            guard state.view != nil else { return console.quote(text) }
             draw(&state, above: text)
         }
     }

@@ -51,8 +51,8 @@ struct PlanOutline {
         lines += entries.map(whole.line(for:))
         lines.append("")
         lines += whole.resize(isBrief: true)
-        lines += (plan.notes ?? []).map { wrap(cut(names.shortened($0)), width: page.textWidth) }
-        lines += whole.warnings(plan.warnings.map(names.shortened) + whole.outages(naming: 5))
+        lines += (plan.notes ?? []).map { wrap(cut(names.shortened($0.text)), width: page.textWidth) }
+        lines += whole.warnings(plan.warnings.map { names.shortened($0.text) } + whole.outages(naming: 5))
         // The totals count the lines above. Counting steps would include some that those lines don't show.
         let steps = plan.steps.count == 1 ? "the step" : "all \(plan.steps.count) steps"
         lines.append(wrap("\(PlanEntry.totals(of: entries)); -v shows \(steps)", width: page.textWidth))

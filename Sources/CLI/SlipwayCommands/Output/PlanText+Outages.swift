@@ -6,7 +6,7 @@ extension PlanText {
     func outages(naming limit: Int = .max) -> [String] {
         let groups = Dictionary(grouping: plan.outages ?? []) { outage in
             outage.explanation + (outage.needsConsent ? "; this needs \(Plan.Consent.skipPodWait.rawValue)" : "")
-                + (outage.remedy.map { "; \(outage.needsConsent ? "or " : "")\($0)" } ?? "")
+                + (outage.remedy.map { "; \(outage.needsConsent ? "or " : "")\($0.text)" } ?? "")
         }
         let down = groups.sorted { $0.key < $1.key }.map { explanation, outages in
             let more = outages.count > limit ? " and \(outages.count - limit) more" : ""

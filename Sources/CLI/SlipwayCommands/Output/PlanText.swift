@@ -9,7 +9,8 @@ struct PlanText {
 
     var text: String {
         guard !plan.isEmpty else {
-            return plan.forecast == nil ? nothing : (warnings(plan.warnings + outages()) + forecast).joined(separator: "\n") + "\n"
+            return plan.forecast == nil
+                ? nothing : (warnings(plan.warnings.map(\.text) + outages()) + forecast).joined(separator: "\n") + "\n"
         }
         var lines = [page.styled(title, .bold), ""]
         for section in PlanSection.allCases {
@@ -20,8 +21,8 @@ struct PlanText {
             lines.append("")
         }
         lines += resize(isBrief: false)
-        lines += (plan.notes ?? []).map { wrap($0, width: page.textWidth) }
-        lines += warnings(plan.warnings + outages())
+        lines += (plan.notes ?? []).map { wrap($0.text, width: page.textWidth) }
+        lines += warnings(plan.warnings.map(\.text) + outages())
         lines.append(summary)
         lines += forecast
         return lines.joined(separator: "\n") + "\n"
@@ -67,7 +68,7 @@ struct PlanText {
     private var nothing: String {
         guard plan.warnings.isEmpty else {
             let head = "no changes to cluster \(plan.cluster.name)" + (plan.needsRoll == true ? " apart from a pending rolling update" : "")
-            return ([head] + warnings(plan.warnings)).joined(separator: "\n") + "\n"
+            return ([head] + warnings(plan.warnings.map(\.text))).joined(separator: "\n") + "\n"
         }
         return switch plan.intent {
         case .stop: "no changes: no machine of cluster \(plan.cluster.name) is running\n"

@@ -10,11 +10,14 @@ enum ReportText {
         var text = table(report).text
         var isInGroup = false
         func add(_ problem: ValidationReport.Problem, label: String = "", sharesRemedy: Bool = false) {
-            text += (isInGroup ? "" : "\n") + (label.isEmpty ? "" : page.styled(label, .yellow)) + page.styled(problem.address, .bold)
-            text += wrap(": \(problem.cause)", width: page.textWidth, indent: 2, start: label.count + problem.address.count) + "\n"
+            text +=
+                (isInGroup ? "" : "\n") + (label.isEmpty ? "" : page.styled(label, .yellow))
+                + page.styled(problem.address.description, .bold)
+            text +=
+                wrap(": \(problem.cause)", width: page.textWidth, indent: 2, start: label.count + problem.address.description.count) + "\n"
             isInGroup = sharesRemedy
             guard !isInGroup else { return }
-            text += "  " + wrap(problem.remedy, width: page.textWidth, indent: 2, start: 2) + "\n"
+            text += "  " + wrap(problem.remedy.text, width: page.textWidth, indent: 2, start: 2) + "\n"
         }
         let roots = report.rootProblems
         for (index, root) in roots.enumerated() {
@@ -40,7 +43,7 @@ enum ReportText {
 
     private static func table(_ report: ValidationReport) -> Table {
         let withRoots = Set(report.rootProblems.map(\.condition))
-        var causes: [String: Set<String>] = [:]
+        var causes: [ValidationReport.Condition.Name: Set<Address>] = [:]
         for root in report.rootProblems {
             for consequence in root.consequences { causes[consequence.condition, default: []].insert(root.address) }
         }
@@ -50,7 +53,7 @@ enum ReportText {
             if !withRoots.contains(condition.name), let roots = causes[condition.name], roots.count == 1, let root = roots.first {
                 summary = "caused by \(root)"
             }
-            table.add(condition.name, condition.passed ? "ok" : "FAILED", summary)
+            table.add(condition.name.rawValue, condition.passed ? "ok" : "FAILED", summary)
         }
         return table
     }

@@ -32,9 +32,9 @@ struct LossText {
             ("machines", TerminalText.listed(scenario.machines, atMost: 5)),
             ("etcd", "\(etcd.hasQuorum ? "keeps" : "loses") its quorum, with \(etcd.remaining) of \(etcd.voters) members"),
             ("API", scenario.keepsAPIAddress ? "keeps its address" : "stops responding at its address"),
-            ("pods", Self.outcomes(of: scenario.pods ?? [])), ("keeper", scenario.keeper),
+            ("pods", Self.outcomes(of: scenario.pods ?? [])), ("keeper", scenario.keeper.text),
         ]
-        if let response = scenario.keeperIfGone { facts.append(("", "if the cloud reports the loss, it \(response)")) }
+        if let response = scenario.keeperIfGone { facts.append(("", "if the cloud reports the loss, it \(response.text)")) }
         if let response = scenario.autoscaler { facts.append(("autoscaler", response)) }
         var sections = [facts.map { entry($0.1, lead: $0.0 + String(repeating: " ", count: 12 - $0.0.count)) }.joined()]
         for isOutage in [true, false] {
@@ -57,8 +57,8 @@ struct LossText {
             return page.styled("\(scenario.kind.rawValue) \(scenario.name)", .bold) + "\n"
                 + outages.prefix(3).map { text(of: $0) }.joined() + Self.rest(of: outages.count, shown: 3)
         }
-        let command: ShellCommand = "slipway rehearse cluster \(forecast.cluster) --lose \(worst.name)"
-        let hint = Console.current.invocation.complete("for details: \(command: command)")
+        let command: ShellCommand = "rehearse cluster \(forecast.cluster) --lose \(worst.name)"
+        let hint = Console.current.invocation.complete("for details: \(slipway: command)").text
         return ["\(tried): \(counted(points.count, "single point")) of failure, worst first\n"] + entries
             + [Self.rest(of: points.count) + entry(hint)]
     }
@@ -66,7 +66,7 @@ struct LossText {
     private func text(of finding: LossForecast.Finding) -> String {
         let label = finding.isOutage ? "outage: " : "warning: "
         return page.styled(label, finding.isOutage ? .red : .yellow)
-            + wrap(finding.sentence, width: page.textWidth, indent: 4, start: label.count) + "\n" + entry(finding.remedy, lead: "  ")
+            + wrap(finding.sentence, width: page.textWidth, indent: 4, start: label.count) + "\n" + entry(finding.remedy.text, lead: "  ")
     }
 
     private func entry(_ text: String, lead: String = "") -> String {
@@ -95,18 +95,16 @@ struct LossText {
 }
 
 extension LossForecast: Advising {
-    mutating func rewriteAdvice(_ rewrite: (String) -> String) {
+    mutating func rewriteAdvice(_ rewrite: (Advice) -> Advice) {
         // A large cluster has thousands of findings, but few different remedies.
-        var known: [String: String] = [:]
+        var known: [Advice: Advice] = [:]
         for index in scenarios.indices {
             var scenario = scenarios[index]
-            let texts: [String] =
-                scenario.findings.map(\.remedy) + [scenario.keeper, scenario.keeperIfGone ?? "", scenario.autoscaler ?? ""]
+            let texts: [Advice] = scenario.findings.map(\.remedy) + [scenario.keeper, scenario.keeperIfGone ?? ""]
             for text in texts where known[text] == nil { known[text] = rewrite(text) }
             for (number, finding) in scenario.findings.enumerated() { scenario.findings[number].remedy = known[finding.remedy] ?? "" }
             scenario.keeper = known[scenario.keeper] ?? ""
             scenario.keeperIfGone = scenario.keeperIfGone.flatMap { known[$0] }
-            scenario.autoscaler = scenario.autoscaler.flatMap { known[$0] }
             scenarios[index] = scenario
         }
     }

@@ -64,7 +64,7 @@ struct ReportCommand: AsyncParsableCommand {
                     cause: "interrupted; \(file.path) has what was collected so far",
                     hint: "for a complete report, run the command again" + (out == nil ? "" : " with another --out"))
             }
-            console.say(ReportArchive.privacyNote)
+            console.quote(ReportArchive.privacyNote)
         }
     }
 }

@@ -37,7 +37,7 @@ struct ReportPage {
         let health: ReportedMachine.Health = report.validation.map { $0.isHealthy ? .healthy : .unhealthy } ?? .unknown
         let conditions = (report.validation?.conditions ?? []).map { condition -> HTML in
             let (health, mark) = condition.passed ? ("healthy", "✓") : ("unhealthy", "✗")
-            return "<li class=\"badge \(health)\">\(mark) \(condition.name)</li>"
+            return "<li class=\"badge \(health)\">\(mark) \(condition.name.rawValue)</li>"
         }
         return """
             <h1>\(report.cluster) <span class="badge \(health.rawValue)">\(report.verdict)</span></h1>
@@ -51,12 +51,14 @@ struct ReportPage {
     private var problems: HTML? {
         let rows = (report.validation?.rootProblems ?? []).map { root -> [String] in
             let effects = ReportText.effects(of: root).joined(separator: "; ")
-            return [root.address, effects.isEmpty ? root.cause : "\(root.cause). Consequences: \(effects)", root.remedy]
+            return [root.address.description, effects.isEmpty ? root.cause : "\(root.cause). Consequences: \(effects)", root.remedy.text]
         }
         return findings("Problems", rows)
     }
 
-    private var warnings: HTML? { findings("Warnings", (report.validation?.warnings ?? []).map { [$0.address, $0.cause, $0.remedy] }) }
+    private var warnings: HTML? {
+        findings("Warnings", (report.validation?.warnings ?? []).map { [$0.address.description, $0.cause, $0.remedy.text] })
+    }
 
     private var omissions: HTML? { table("Not collected", columns: ["What", "Why"], rows: report.omissions.map { [$0.item, $0.reason] }) }
 

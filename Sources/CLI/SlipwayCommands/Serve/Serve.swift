@@ -64,10 +64,12 @@ struct ServeRun: AsyncParsableCommand {
             // The keeper's own messages aren't part of a run, so they have no elapsed time.
             guard !lines.json, event.kind == .message else { return lines.show(event) }
             guard lines.level >= .info else { return }
-            console.say("\(event.time.formatted(.iso8601)) " + (event.address.map { "\($0): " } ?? "") + event.message)
+            console.quote(
+                "\(event.time.formatted(.iso8601)) " + (event.address.map { "\($0): " } ?? "")
+                    + event.completed(by: console.invocation).message)
         }
         let stop = Interrupt()
-        let signals = commandEnvironment.handlesSignals ? Signals(stop, outlivesTerminal: yes, say: { console.say($0) }) : nil
+        let signals = commandEnvironment.handlesSignals ? Signals(stop, outlivesTerminal: yes, say: { console.quote($0) }) : nil
         defer { signals?.stop() }
         let opened = try store.store()
         if yes, let folder = opened as? FileStateStore { try folder.checkOwner() }
@@ -123,7 +125,8 @@ struct ServePause: AsyncParsableCommand {
     func run() async throws {
         let console = Console.current
         let end = try await CommandContext.with(store) { try await PauseKeeper($0)(name, for: time) }
-        console.say("keepers are paused for cluster \(name) until \(end.formatted(.iso8601)); slipway serve resume \(name) ends the pause")
+        console.say(
+            "keepers are paused for cluster \(name) until \(end.formatted(.iso8601)); \(slipway: "serve resume \(name)") ends the pause")
     }
 }
 

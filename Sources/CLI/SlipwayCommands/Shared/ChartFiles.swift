@@ -29,7 +29,7 @@ struct ChartFiles: Sendable {
     /// Returns the chart's files by the paths that `Helm` expects. Helm gets a copy, because it would follow any link out of the folder.
     private func local(_ chart: String) throws -> [String: [UInt8]] {
         let sources = SourceFiles(folder: folder)
-        func refusal(_ cause: String, _ hint: String? = nil) -> SlipwayError {
+        func refusal(_ cause: String, _ hint: Advice? = nil) -> SlipwayError {
             SlipwayError(.usage, doing: "reading \(chart)", cause: cause, hint: hint)
         }
         func isFolder(_ path: String) -> Bool { FileSystem().status(path, followsLinks: true)?.isFolder == true }

@@ -30,15 +30,17 @@ enum CommandContext {
             reminder.record(event)
             if live?.show(event) != true { lines.show(event) }
         }
-        let speak: @Sendable (String) -> Void = { text in if let live { live.say(text) } else { console.say(text) } }
+        let speak: @Sendable (String) -> Void = { text in if let live { live.say(text) } else { console.quote(text) } }
         let interrupt = Interrupt()
         let signals = commandEnvironment.handlesSignals ? Signals(interrupt, outlivesTerminal: run?.yes ?? false, say: speak) : nil
         defer { signals?.stop() }
         let deadline = options.timeout.map { Deadline($0, interrupt, say: speak) }
         defer { deadline?.stop() }
         let start = Date()
-        let say: @Sendable (String) -> Void = { message in
-            show(RunEvent(time: Date(), elapsed: Date().timeIntervalSince(start), kind: .message, message: message))
+        let say: @Sendable (Advice) -> Void = { message in
+            var event = RunEvent(saying: message, at: Date())
+            event.elapsed = event.time.timeIntervalSince(start)
+            show(event)
         }
         let overrides = try commandEnvironment.overrides(store) { commandEnvironment.variable($0) }
         let opened = ConnectionScope { try overrides.infrastructure($0) ?? commandEnvironment.infrastructure($0, say) }

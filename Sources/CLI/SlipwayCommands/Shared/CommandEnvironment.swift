@@ -19,7 +19,7 @@ struct CommandEnvironment: Sendable {
     /// Returns the current layout of standard error, which changes when the window is resized.
     var terminal: @Sendable () -> Page
     /// Creates the clients for a cloud and its machines on demand. `say` prints a message to the user.
-    var infrastructure: @Sendable (CloudLocation, _ say: @escaping @Sendable (String) -> Void) throws -> Infrastructure
+    var infrastructure: @Sendable (CloudLocation, _ say: @escaping @Sendable (Advice) -> Void) throws -> Infrastructure
 
     var overrides = Overrides.real
     let pendingChanges = PendingSpecChanges()

@@ -15,7 +15,7 @@ struct Helm: Sendable {
     private static let inherited: Set<String> = [
         "PATH", "HTTP_PROXY", "HTTPS_PROXY", "NO_PROXY", "SSL_CERT_FILE", "SSL_CERT_DIR", "HELM_REGISTRY_CONFIG",
     ]
-    private static let installation = "install Helm 3.16 or later: https://helm.sh/docs/intro/install/"
+    private static let installation: Advice = "install Helm 3.16 or later: https://helm.sh/docs/intro/install/"
 
     private let entry: String
     private let home: String
@@ -89,7 +89,7 @@ struct Helm: Sendable {
     }
 
     private func output(of arguments: [String], input: [UInt8] = [], doing: String, failure: SlipwayError.Code) async throws -> [UInt8] {
-        func refusal(_ code: SlipwayError.Code, _ cause: String, _ hint: String?) -> SlipwayError {
+        func refusal(_ code: SlipwayError.Code, _ cause: String, _ hint: Advice?) -> SlipwayError {
             SlipwayError(code, at: Address(.addon, entry), doing: doing, cause: cause, hint: hint)
         }
         let custom = Dictionary(uniqueKeysWithValues: variables.map { (Environment.Key(stringLiteral: $0.key), $0.value) })
@@ -118,7 +118,7 @@ struct Helm: Sendable {
         return String(message[..<start]) + rest.replacing(/map key: .*/, with: "map key")
     }
 
-    private static func hint(for message: String) -> String? {
+    private static func hint(for message: String) -> Advice? {
         if message.contains("unknown flag") { return installation }
         if message.contains("unknown anchor") { return "the chart must quote a value that begins with '*'" }
         return message.contains("missing in charts/") ? "fetch its dependencies first: helm dependency build FOLDER" : nil

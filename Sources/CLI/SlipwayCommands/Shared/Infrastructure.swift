@@ -12,7 +12,8 @@ import SSH
 
 extension Infrastructure {
     /// Creates the production cloud, SSH and HTTP clients. No other code chooses their implementations.
-    static func real(_ place: CloudLocation, say: @escaping @Sendable (String) -> Void) throws -> Infrastructure {
+    static func real(_ place: CloudLocation, say advise: @escaping @Sendable (Advice) -> Void) throws -> Infrastructure {
+        let say: @Sendable (String) -> Void = { advise(Advice(text: $0)) }
         let cloud: any Cloud
         let ssh = SSHHosts(cacheFolder: "\(AssetCache().root)/compressed")
         var forInventory: (@Sendable (HostInventory) -> (cloud: any Cloud, hosts: any HostAccess))?
@@ -25,9 +26,9 @@ extension Infrastructure {
             cloud = local
         case .hosts:
             let logins = HostLogins(ssh: ssh, localUser: Operator(CommandEnvironment.current))
-            cloud = HostsCloud(HostInventory(), logins: logins, say: say)
+            cloud = HostsCloud(HostInventory(), logins: logins, say: advise)
             forInventory = { inventory in
-                let cloud = HostsCloud(inventory, logins: logins, say: say)
+                let cloud = HostsCloud(inventory, logins: logins, say: advise)
                 return (cloud, cloud.access)
             }
         case .simulated, .simulatedHosts:

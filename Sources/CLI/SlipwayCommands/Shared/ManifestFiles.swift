@@ -126,7 +126,7 @@ struct ManifestFiles: Sendable {
         return lines[first...].prefix(10).joined(separator: " ")
     }
 
-    private func refusal(_ path: String, _ cause: String, _ hint: String? = nil) -> SlipwayError {
+    private func refusal(_ path: String, _ cause: String, _ hint: Advice? = nil) -> SlipwayError {
         SlipwayError(.usage, doing: "reading \(path)", cause: cause, hint: hint)
     }
 }

@@ -43,21 +43,22 @@ struct Preview: Sendable {
             let text = try PlanDocument(plan, action: action).text(as: output, isVerbose: isVerbose, page: page)
             if isMessage { console.quote(text) } else { console.print(text) }
         } catch {
-            console.say("the plan cannot be shown: \(error)")
+            console.say("the plan cannot be shown: \(String(describing: error))")
         }
     }
 
     /// - Parameter next: The command that applies the plan.
     /// - Throws: `SilentExit.no` with `detailedExitCode`, if a preview has changes or machines differ from the spec.
-    func finish(_ result: OperationResult, next: String = "the same command with --yes") throws {
+    func finish(_ result: OperationResult, next: Advice = "the same command with --yes") throws {
         defer { reportWhatIsLeft(after: result) }
         if let report = result.report {
             console.say("finished: \(report.summary)")
         } else if !isApplied, !result.plan.isEmpty || result.plan.forecast != nil {
-            let command = result.plan.needsRollOfAll ? "slipway rolling-update cluster \(result.plan.cluster.name) --all --yes" : next
+            let command: Advice =
+                result.plan.needsRollOfAll ? "\(slipway: "rolling-update cluster \(result.plan.cluster.name) --all --yes")" : next
             let flags = result.missingConsents.map(\.rawValue).joined(separator: " ")
-            let refusal = "Slipway won't apply it until you avoid those losses, or allow them with \(flags)"
-            console.say("This was a preview. \(flags.isEmpty ? "To apply it, run \(command)" : refusal)")
+            let refusal: Advice = "Slipway won't apply it until you avoid those losses, or allow them with \(flags)"
+            console.say("This was a preview. " + (flags.isEmpty ? "To apply it, run \(command)" : refusal))
             if detailedExitCode { throw SilentExit.no }
         } else if result.differsFromSpec {
             try reportPendingWork(in: result.plan.cluster.name)
@@ -82,16 +83,16 @@ struct Preview: Sendable {
     /// The plan's own warnings have scrolled away by the end of a run.
     private func reportWhatIsLeft(after result: OperationResult) {
         let name = result.plan.cluster.name
-        if result.leavesStoredChanges { console.say("the stored spec has changes that stay pending: slipway update cluster \(name)") }
+        if result.leavesStoredChanges { console.say("the stored spec has changes that stay pending: \(slipway: "update cluster \(name)")") }
         guard result.report != nil, result.plan.needsRoll == true else { return }
-        console.say("some machines still differ from the spec; next: slipway rolling-update cluster \(name)")
+        console.say("some machines still differ from the spec; next: \(slipway: "rolling-update cluster \(name)")")
     }
 
     /// Call this if the command has nothing to do, but machines differ from the spec.
     /// - Throws: `SilentExit.no` with `detailedExitCode`.
     func reportPendingWork(in cluster: String) throws {
         guard detailedExitCode else { return }
-        console.say("machines differ from the spec; to see how: slipway reconcile cluster \(cluster)")
+        console.say("machines differ from the spec; to see how: \(slipway: "reconcile cluster \(cluster)")")
         throw SilentExit.no
     }
 }

@@ -20,7 +20,7 @@ struct SourceFiles: Sendable {
     }
 
     /// Blocks.
-    func bytes(_ path: String, limit: ReadLimit, hintIfLarger: String? = nil) throws -> [UInt8] {
+    func bytes(_ path: String, limit: ReadLimit, hintIfLarger: Advice? = nil) throws -> [UInt8] {
         let file = try resolve(path)
         let type = try FileManager.default.attributesOfItem(atPath: file)[.type] as? FileAttributeType
         guard type != .typeDirectory else { throw refusal(path, "this is a folder", "list each of its files with its own path") }
@@ -57,7 +57,7 @@ struct SourceFiles: Sendable {
         return Self.parts(file).starts(with: Self.parts(base))
     }
 
-    private func refusal(_ path: String, _ cause: String, _ hint: String? = nil) -> SlipwayError {
+    private func refusal(_ path: String, _ cause: String, _ hint: Advice? = nil) -> SlipwayError {
         SlipwayError(.usage, doing: "reading \(path)", cause: cause, hint: hint)
     }
 

@@ -52,7 +52,7 @@ enum SpecFile {
         guard !KopsFile(name: file, bytes: bytes).looksLikeKops else {
             throw SlipwayError(
                 .invalidSpec, doing: "reading the spec \(file)", cause: "this is a kops file, not a Slipway spec",
-                hint: "convert it to a spec: \(command: "slipway import kops \(path)")")
+                hint: "convert it to a spec: \(slipway: "import kops \(path)")")
         }
         return Layer(input: SpecInput(name: file, bytes: bytes), folder: folder ?? beside)
     }

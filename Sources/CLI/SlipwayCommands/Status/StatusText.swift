@@ -61,13 +61,13 @@ struct StatusText {
     private func findings(_ listLimit: Int) -> [String] {
         // Before the cluster is built everything is missing, which the pending changes describe better.
         guard status.health != .notBuilt else {
-            let unfinished = status.warnings.filter { $0.name == "unfinished" }
-            return unfinished.flatMap { labelled("warning", .yellow, $0.cause) + paragraph($0.remedy, indent: 2) }
+            let unfinished = status.warnings.filter { $0.name == .unfinished }
+            return unfinished.flatMap { labelled("warning", .yellow, $0.cause) + paragraph($0.remedy.text, indent: 2) }
         }
         // The headline already states the cause.
-        if status.health == .stopped, let remedy = status.rootProblems.first?.remedy { return paragraph(remedy, indent: 2) }
+        if status.health == .stopped, let remedy = status.rootProblems.first?.remedy { return paragraph(remedy.text, indent: 2) }
         // Pending rolls have their own section.
-        let warnings = status.warnings.filter { $0.name != "pending-roll" }
+        let warnings = status.warnings.filter { $0.name != .pendingRoll }
         let shownProblems = status.rootProblems.prefix(listLimit)
         // In the smallest layout, a problem takes the warning's place.
         let shownWarnings = warnings.prefix(max(listLimit > 1 ? 1 : 0, listLimit - shownProblems.count))
@@ -76,10 +76,10 @@ struct StatusText {
             lines += labelled("problem", .red, "\(problem.address): \(problem.cause)")
             // Print a remedy once for consecutive problems that share it.
             if index + 1 == shownProblems.count || shownProblems[index + 1].remedy != problem.remedy {
-                lines += paragraph(problem.remedy, indent: 2)
+                lines += paragraph(problem.remedy.text, indent: 2)
             }
         }
-        for warning in shownWarnings { lines += labelled("warning", .yellow, warning.cause) + paragraph(warning.remedy, indent: 2) }
+        for warning in shownWarnings { lines += labelled("warning", .yellow, warning.cause) + paragraph(warning.remedy.text, indent: 2) }
         let hidden = status.rootProblems.count - shownProblems.count + warnings.count - shownWarnings.count
         return lines + more(hidden, "validate cluster")
     }
@@ -94,7 +94,7 @@ struct StatusText {
             let limits = hasLimits ? [pool.min?.description ?? "-", pool.max?.description ?? "-"] : []
             var type = StepText.size(pool.instanceType, pool.market)
             let running = Set(members[pool.name, default: []].map { StepText.size($0.instanceType, $0.market) }).sorted()
-            if pool.rollReasons.contains(where: { $0.contains("instanceType") }), !running.isEmpty, running != [type] {
+            if pool.changesInstanceType == true, !running.isEmpty, running != [type] {
                 type = "\(running.joined(separator: ", ")) (spec: \(type))"
             }
             table.rows.append([pool.name, "\(ready)/\(pool.count)"] + limits + [type, pool.zones.joined(separator: ",")])
@@ -130,7 +130,10 @@ struct StatusText {
             guard !changes.isEmpty else { continue }
             let hidden = changes.count - listLimit * 2
             let shown = changes.prefix(listLimit * 2) + (hidden > 0 ? ["and \(hidden) more"] : [])
-            lines += shown.flatMap { paragraph($0, indent: 2) } + [invocation.complete("    preview: slipway \(command) cluster \(name)")]
+            lines +=
+                shown.flatMap { paragraph($0, indent: 2) } + [
+                    invocation.complete("    preview: \(slipway: "\(command) cluster \(name)")").text
+                ]
         }
         return lines
     }
@@ -139,8 +142,8 @@ struct StatusText {
         status.runs.isEmpty ? [] : Table(runs: Array(status.runs.suffix(listLimit)), now: status.time).lines
     }
 
-    private func more(_ count: Int, _ command: String, note: String = "") -> [String] {
-        count > 0 ? [page.styled(invocation.complete("... and \(count) more\(note): slipway \(command) \(name)"), .dim)] : []
+    private func more(_ count: Int, _ command: ShellCommand, note: String = "") -> [String] {
+        count > 0 ? [page.styled(invocation.complete("... and \(count) more\(note): \(slipway: "\(command) \(name)")").text, .dim)] : []
     }
 
     private func labelled(_ label: String, _ style: Page.Style, _ text: String) -> [String] {

@@ -38,7 +38,7 @@ struct EditClusterCommand: AsyncParsableCommand {
             } catch {
                 if file.isChanged {
                     // Suggest standard input, so that relative paths resolve against the working directory and not the temporary folder.
-                    console.say("your edits are saved in \(file.path); to store them: slipway replace -f - < \(file.path.shellWord)")
+                    console.say("your edits are saved in \(file.path); to store them: \(slipway: "replace -f -") < \(file.path.shellWord)")
                 } else {
                     file.remove()
                 }

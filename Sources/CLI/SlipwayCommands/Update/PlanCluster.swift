@@ -71,8 +71,8 @@ struct PlanClusterCommand: AsyncParsableCommand {
         let source = file.flatMap { ["-f", $0] } + resets.words
         let verb = reconcile ? "reconcile" : "update"
         let options: [String] = source + (breakClients ? ["--break-clients"] : []) + drain.words
-        let next: ShellCommand =
-            if let out { "slipway apply \(out) --yes" } else { "slipway \(verb) cluster \(name) \(words: options) --yes" }
+        let next: Advice =
+            if let out { "\(slipway: "apply \(out) --yes")" } else { "\(slipway: "\(verb) cluster \(name) \(words: options) --yes")" }
         try await CommandContext.with(store) { context in
             if create, let spec,
                 try await CreateCluster(context).ifNeeded(spec, opensToWorld: openToWorld, yes: false, preview: { _ in }) != nil
@@ -89,7 +89,7 @@ struct PlanClusterCommand: AsyncParsableCommand {
             if out != nil, !reconcile, created.plan.needsRoll == true {
                 console.say("warning: this plan leaves out the rolling update; add --reconcile to include it")
             }
-            try preview.finish(OperationResult(plan: created.plan, report: nil), next: next.description)
+            try preview.finish(OperationResult(plan: created.plan, report: nil), next: next)
         }
     }
 

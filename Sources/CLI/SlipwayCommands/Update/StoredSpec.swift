@@ -45,13 +45,13 @@ enum StoredSpec {
     }
 
     /// Returns the mildest command that leaves nothing pending. An update never replaces or upgrades a running machine.
-    private static func command(applying changes: [SpecChange], to state: ClusterState) -> String {
+    private static func command(applying changes: [SpecChange], to state: ClusterState) -> Advice {
         let renewsMachines = changes.contains { change in SettingsChange.checkpointedNames.contains { change.field.contains($0) } }
-        if renewsMachines { return "slipway rolling-update cluster \(state.name) --all" }
-        if state.rollReasons.isEmpty { return "slipway update cluster \(state.name)" }
+        if renewsMachines { return "\(slipway: "rolling-update cluster \(state.name) --all")" }
+        if state.rollReasons.isEmpty { return "\(slipway: "update cluster \(state.name)")" }
         // A rolling update includes an update, except that it never publishes or switches the issuer of tokens.
         let changesIssuer = state.nextIssuer(for: state.desired.spec) != nil || changes.contains { $0.field.contains("aws.issuer") }
-        return changesIssuer ? "slipway reconcile cluster \(state.name)" : "slipway rolling-update cluster \(state.name)"
+        return changesIssuer ? "\(slipway: "reconcile cluster \(state.name)")" : "\(slipway: "rolling-update cluster \(state.name)")"
     }
 
     static func print(_ changes: [SpecChange], under heading: String, _ console: Console) {

@@ -53,12 +53,12 @@ struct Doctor: AsyncParsableCommand {
             try await RunContext.waiting { try await CheckSetup(context)(spec, isSample: isSample, key: key, source: source) }
         }
         await source.close()
-        checks += Self.programs.map { Self.find($0.name, remedy: $0.remedy) }
+        checks += Self.programs.map { Self.find($0.name, remedy: "\($0.remedy)") }
         console.print(try Render.text("SetupCheckList", Render.List(items: checks), as: output) { Self.text(checks, page: console.output) })
         if checks.contains(where: { $0.status == .failed }) { throw SilentExit.no }
     }
 
-    private static func find(_ program: String, remedy: String) -> SetupCheck {
+    private static func find(_ program: String, remedy: Advice) -> SetupCheck {
         let paths = (CommandEnvironment.current.variable("PATH") ?? "").split(separator: ":").map { "\($0)/\(program)" }
         guard let path = paths.first(where: FileManager.default.isExecutableFile) else {
             return SetupCheck(program, .warning, "it is not on PATH", remedy: remedy)
@@ -71,7 +71,7 @@ struct Doctor: AsyncParsableCommand {
         // The first two columns take up to 20 characters.
         func lines(_ text: String) -> [String] { wrap(text, width: max(30, page.textWidth - 20)).components(separatedBy: "\n") }
         for check in checks.completed() {
-            let all = lines(check.detail) + (check.remedy.map { lines("try: \($0)") } ?? [])
+            let all = lines(check.detail) + (check.remedy.map { lines("try: \($0.text)") } ?? [])
             table.add(check.name, check.status == .failed ? "FAILED" : check.status.rawValue, all[0])
             for line in all.dropFirst() { table.add("", "", line) }
         }

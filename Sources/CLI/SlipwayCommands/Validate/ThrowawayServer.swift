@@ -109,7 +109,7 @@ struct ThrowawayServer: Sendable {
     /// Tells a bad backup from a problem of this computer.
     static func failure(status: Int32?, log: String, _ version: KubernetesVersion) -> SlipwayError {
         let lines = log.split(whereSeparator: \.isNewline).suffix(8).map { TerminalText.clean($0) }
-        func local(_ cause: String, _ hint: String) -> SlipwayError {
+        func local(_ cause: String, _ hint: Advice) -> SlipwayError {
             SlipwayError(.failed, doing: doing, cause: cause, hint: hint, log: lines)
         }
         if log.lowercased().contains("no space left") {

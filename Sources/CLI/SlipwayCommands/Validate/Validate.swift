@@ -96,7 +96,7 @@ struct ValidateSpecCommand: AsyncParsableCommand {
         guard file.isEmpty != (path == nil) else {
             throw SlipwayError(
                 .usage, doing: "reading the command line", cause: "name the spec either with -f or as an argument",
-                hint: "for example: slipway validate spec cluster.yaml")
+                hint: "for example: \(slipway: "validate spec cluster.yaml")")
         }
         let console = Console.current
         let cluster = try await SpecFile.read(path.map { [$0] } ?? file, console: console)

@@ -22,7 +22,7 @@ struct ValidateBackupCommand: AsyncParsableCommand {
 
     func run() async throws {
         let console = Console.current
-        let server = ThrowawayServer(assets: assets, environment: CommandEnvironment.current.environment) { console.say($0) }
+        let server = ThrowawayServer(assets: assets, environment: CommandEnvironment.current.environment) { console.quote($0) }
         let report = try await CommandContext.with(store) { context in
             try await ValidateBackup(context, read: { try await server.objects(in: $0) })(name, backup: backup)
         }

@@ -14,7 +14,7 @@ public struct Observation: Codable, Sendable, Equatable {
 
 /// The result of inspecting one machine.
 public enum HostObservation: Codable, Sendable, Equatable {
-    case unreachable(reason: String)
+    case unreachable(reason: LoginFailure)
     case reached(HostFacts)
 
     public var facts: HostFacts? { if case .reached(let facts) = self { facts } else { nil } }

@@ -39,7 +39,7 @@ extension Plan {
 
 extension Step {
     /// The machine that a step on a machine, host, node, route or service belongs to. Services are named `MACHINE/PART`.
-    public var machineName: String { String(address.name.prefix { $0 != "/" }) }
+    public var machineName: String { address.machine }
 
     public enum PodEffect: Sendable {
         case announcesDrain, evicts, restarts, none

@@ -31,7 +31,7 @@ public struct Outage: Codable, Sendable, Equatable {
     /// True if the command refuses to start, because the plan lacks the user's consent.
     public var needsConsent: Bool
     /// A change that avoids the outage, if the forecast has found one.
-    public var remedy: String?
+    public var remedy: Advice?
 
     public init(application: Application, cause: Cause, pods: [String], nodes: [String], explanation: String, needsConsent: Bool) {
         self.application = application

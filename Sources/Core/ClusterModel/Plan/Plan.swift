@@ -15,9 +15,9 @@ public struct Plan: Codable, Sendable, Equatable {
     /// The available number of each token.
     public var tokens: [TokenGrant]
     /// Warnings that the user should read before confirming.
-    public var warnings: [String]
+    public var warnings: [Advice]
     /// Additional information about how the plan will run.
-    public var notes: [String]?
+    public var notes: [Advice]?
     /// The JSON key for `isDeferred`. Plans saved by earlier releases have this key without `deferrals`.
     private var opensTheWay: Bool?
     /// Why the rest can't be planned yet. Nil if this plan is complete.
@@ -51,8 +51,8 @@ public struct Plan: Codable, Sendable, Equatable {
     }
 
     public init(
-        intent: Intent, cluster: ClusterIdentity, steps: [Step], tokens: [TokenGrant] = [], warnings: [String] = [],
-        notes: [String]? = nil, turns: [MachineTurn] = [], deferrals: [Deferral] = [], deletesVolumes: Bool? = nil, needsRoll: Bool = false,
+        intent: Intent, cluster: ClusterIdentity, steps: [Step], tokens: [TokenGrant] = [], warnings: [Advice] = [],
+        notes: [Advice]? = nil, turns: [MachineTurn] = [], deferrals: [Deferral] = [], deletesVolumes: Bool? = nil, needsRoll: Bool = false,
         givesHostsBack: Bool = false, networkSummary: String? = nil
     ) {
         self.intent = intent
@@ -156,6 +156,8 @@ public struct Reason: Codable, Sendable, Equatable {
     public var field: String
     public var old: String?
     public var new: String?
+    /// Whether a running kubelet can take the change only after a drain.
+    @Transient public var needsDrain: Bool?
 
     public init(_ field: String, old: String? = nil, new: String? = nil) {
         self.field = field

@@ -34,6 +34,8 @@ public struct RunEvent: Codable, Sendable, Equatable {
     public var calls: [String: Int]?
     /// Whether the event reports a failure only because the cluster has changed since it was planned. It isn't encoded.
     public var isOfStalePlan = false
+    /// The message of a `message` event, with its commands.
+    @Transient public var advice: Advice?
 
     private enum CodingKeys: String, CodingKey {
         case time, elapsed, kind, address, action, duration, outcome, message, done, total, remaining, calls
@@ -54,5 +56,10 @@ public struct RunEvent: Codable, Sendable, Equatable {
         self.done = done
         self.total = total
         self.remaining = remaining
+    }
+
+    public init(saying advice: Advice, about address: Address? = nil, at time: Date) {
+        self.init(time: time, elapsed: 0, kind: .message, address: address, message: advice.text)
+        self.advice = advice
     }
 }

@@ -62,7 +62,7 @@ public enum ReleaseTable {
         guard release.major == 1, row.minor == release.minor || row == rows.last else {
             throw SlipwayError(
                 .usage, doing: "choosing component versions for Kubernetes \(release)", cause: "Slipway doesn't support this release",
-                hint: "slipway get versions lists the supported releases")
+                hint: "\(slipway: "get versions") lists the supported releases")
         }
         return row
     }

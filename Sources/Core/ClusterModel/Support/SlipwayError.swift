@@ -37,9 +37,9 @@ public struct SlipwayError: Error, Sendable {
     /// The reason for the failure. It never contains a secret.
     public var cause: String
     /// A suggestion for what to try next.
-    public var hint: String?
+    public var hint: Advice?
     /// The part of `hint` that leaves the store as it is, if the rest would change it. A restore drill suggests only this part.
-    public var harmlessHint: String?
+    public var harmlessHint: Advice?
     /// Last lines of a log that explain the cause.
     public var log: [String]
     /// The last Kubernetes events of the object that failed.
@@ -53,11 +53,13 @@ public struct SlipwayError: Error, Sendable {
     public var isStalePlan = false
     /// True if a host responded, but didn't let the user in. This is not an outage, and won't clear by itself.
     public var isLoginRefused = false
+    /// True if a backup was read, but isn't what its record says.
+    public var isDamagedBackup = false
     /// The key that a host presented, if the error is that the key is unknown.
     public var unknownHostKey: UnknownHostKey?
 
     public init(
-        _ code: Code, at address: Address? = nil, doing: String, cause: String, hint: String? = nil, log: [String] = [],
+        _ code: Code, at address: Address? = nil, doing: String, cause: String, hint: Advice? = nil, log: [String] = [],
         retry: Retry = .permanent
     ) {
         self.code = code

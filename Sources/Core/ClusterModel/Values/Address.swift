@@ -14,6 +14,12 @@ public struct Address: Hashable, Sendable, Comparable {
         self.name = name
     }
 
+    /// The name without a service's unit, which is the machine's name for everything that belongs to one.
+    public var machine: String { String(name.prefix { $0 != "/" }) }
+
+    /// The unit of a service on a machine.
+    public var unit: String? { kind == .service && name != machine ? String(name.dropFirst(machine.count + 1)) : nil }
+
     public static func < (left: Self, right: Self) -> Bool { (left.kind, left.name) < (right.kind, right.name) }
 }
 

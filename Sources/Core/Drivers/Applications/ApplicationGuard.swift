@@ -86,8 +86,8 @@ package final class ApplicationGuard: Sendable {
     /// Follows the engine's events, so that no step waits for a node whose remaining steps won't run.
     package func track(_ event: RunEvent) {
         guard event.kind == .stepFailed || event.kind == .stepSkipped else { return }
-        guard let name = event.address?.name.prefix(while: { $0 != "/" }) else { return }
-        change { $0.failed.formUnion([String(name)] + [returnPoints.predecessors[String(name)]].compactMap(\.self)) }
+        guard let name = event.address?.machine else { return }
+        change { $0.failed.formUnion([name] + [returnPoints.predecessors[name]].compactMap(\.self)) }
     }
 
     func applications(on node: String) -> Set<Application> { state.withLock { $0.ledger.applications(on: node) } }

@@ -95,20 +95,20 @@ package struct ApplicationStatus: Sendable {
     ) async -> SlipwayError {
         var error = await SlipwayError(.refused, doing: doing, cause: explaining(problem, controller: controller, cluster: cluster))
             .explainingCrash(among: pods?.filter { !$0.isReady && !$0.isEnding } ?? [], state: state, cluster: cluster)
-        let remedy: String = stuckPod?.node.map { Self.remedy(forDownNode: $0, in: state) + ";" } ?? "fix that,"
+        let remedy: Advice = stuckPod?.node.map { Self.remedy(forDownNode: $0, in: state) + ";" } ?? "fix that,"
         error.hint =
-            "\(remedy) then run the same command again; --skip-pod-wait continues without protecting applications; "
+            "\(remedy) then run the same command again; \(consent: .skipPodWait) continues without protecting applications; "
             + "to exempt only this one: \(application.exemption(using: state.kubectl))" + (error.hint.map { "; see \($0)" } ?? "")
         return error
     }
 
-    private static func remedy(forDownNode node: String, in state: ClusterState) -> String {
+    private static func remedy(forDownNode node: String, in state: ClusterState) -> Advice {
         guard let machine = state.machines[node] else { return "repair \(node), which Slipway doesn't manage" }
-        let repair = "bring \(node) back: slipway update cluster \(state.name) --yes"
+        let repair: Advice = "bring \(node) back: \(slipway: "update cluster \(state.name) --yes")"
         guard machine.host == nil, machine.role == .worker else {
-            return "\(repair); if it stays down, see: slipway validate cluster \(state.name)"
+            return "\(repair); if it stays down, see: \(slipway: "validate cluster \(state.name)")"
         }
-        return "\(repair); if it stays down, replace it: slipway rolling-update cluster \(state.name) --machine \(node) --yes"
+        return "\(repair); if it stays down, replace it: \(slipway: "rolling-update cluster \(state.name) --machine \(node) --yes")"
     }
 }
 

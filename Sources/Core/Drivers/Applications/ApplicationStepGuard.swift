@@ -81,7 +81,9 @@ private struct ApplicationStepGuard: StepGuard {
         throw SlipwayError(
             .refused, doing: "checking that kubelet can restart",
             cause: "kubelet would reject \(rejection.pods.map(\.title).joined(separator: ", ")), because \(rejection.reason)",
-            hint: "move the pods, or correct the spec with slipway edit cluster \(state.name); to allow the downtime: --skip-pod-wait")
+            hint:
+                "move the pods, or correct the spec with \(slipway: "edit cluster \(state.name)"); to allow the downtime: \(consent: .skipPodWait)"
+        )
     }
 }
 

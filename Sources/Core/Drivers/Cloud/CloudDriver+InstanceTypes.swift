@@ -29,7 +29,7 @@ extension CloudDriver {
         if types.count > 1 { refusal.cause += "; tried before: \(types.dropLast().joined(separator: ", "))" }
         if design.market == .spot, pool?.fallsBackToOnDemand == true {
             // Users see this error only if the run couldn't plan again, so the cloud's advice to allow a fallback would mislead.
-            refusal.hint = "a new plan can fall back to on-demand machines: slipway update cluster \(cluster.name)"
+            refusal.hint = "a new plan can fall back to on-demand machines: \(slipway: "update cluster \(cluster.name)")"
         }
         // Capacity doesn't return within seconds, and another zone may have some.
         refusal.retry = .permanent

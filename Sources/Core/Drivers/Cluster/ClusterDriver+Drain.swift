@@ -57,7 +57,7 @@ extension ClusterDriver {
         throw SlipwayError(
             .refused, doing: "taking the node out of service",
             cause: "fewer than \(least) other nodes of pool '\(pool)' are ready to take pods",
-            hint: "fix \(named) first: slipway validate cluster \(state.name)")
+            hint: "fix \(named) first: \(slipway: "validate cluster \(state.name)")")
     }
 
     // MARK: Drain
@@ -97,11 +97,11 @@ extension ClusterDriver {
                 if options.isForced == true { return context.warn("\(blocker.address): \(blocker.cause); draining \(name) anyway") }
                 throw SlipwayError(
                     .refused, doing: "checking that the node's pods can move", cause: "\(blocker.address): \(blocker.cause)",
-                    hint: "\(blocker.remedy); then run the same command again; --force-drain drains the node anyway")
+                    hint: "\(blocker.remedy); then run the same command again; \(consent: .forceDrain) drains the node anyway")
             }
             lines.report("waiting: \(blocker.address): \(blocker.cause)")
             let left = deadline.timeIntervalSince(context.run.now())
-            await wait.explain(blocker.address, waited: timeout - left, left: left, wayOut: blocker.remedy) {
+            await wait.explain(blocker.address.description, waited: timeout - left, left: left, wayOut: blocker.remedy.text) {
                 "\(blocker.address): \(blocker.cause)"
             }
             try await context.run.pause(.seconds(2))
@@ -138,7 +138,7 @@ extension ClusterDriver {
             guard context.run.now() < deadline else {
                 throw SlipwayError(
                     .failed, doing: "waiting for the machine to be healthy", cause: found.joined(separator: "; "),
-                    hint: "the other machines were not changed; slipway validate cluster \(state.name)",
+                    hint: "the other machines were not changed; \(slipway: "validate cluster \(state.name)")",
                     log: await machines.unitLog(.kubelet, on: name, state: state))
             }
             // Kubernetes may have restored a taint that was removed when the node was admitted.

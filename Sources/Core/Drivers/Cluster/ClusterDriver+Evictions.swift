@@ -83,13 +83,13 @@ extension ClusterDriver {
                     throw SlipwayError(
                         .refused, doing: "draining the node", cause: "the pod \(pod.title) can never be evicted: \(reason)",
                         hint:
-                            "two PodDisruptionBudgets may cover it: keep only one, then run the same command again; --force-drain deletes such pods instead"
+                            "two PodDisruptionBudgets may cover it: keep only one, then run the same command again; \(consent: .forceDrain) deletes such pods instead"
                     )
                 case .refuse(let refused):
                     throw SlipwayError(
                         .refused, doing: "draining the node",
                         cause: refused.map { "the pod \($0.pod.title): \($0.why)" }.joined(separator: "; "),
-                        hint: "move them, or allow it: " + Set(refused.map(\.flag)).sorted().joined(separator: " "))
+                        hint: "move them, or allow it: \(Set(refused.map(\.flag)).sorted().joined(separator: " "))")
                 }
                 let (progress, now) = (drain.progress(snapshot.pods), context.run.now())
                 lines.report(progress)
@@ -172,7 +172,7 @@ extension ClusterDriver {
             : (left.contains(where: \.isBroken)
                 ? "fix or remove the object named in the error"
                 : "give the application more ready pods than its budget requires, or change the budget")
-                + ", then run the same command again; the node is schedulable again; --force-drain deletes such pods instead"
+                + ", then run the same command again; the node is schedulable again; \(consent: .forceDrain) deletes such pods instead"
         return SlipwayError(
             .refused, doing: "draining the node", cause: "timed out after \(options.timeout): " + parts.joined(separator: "; "), hint: hint)
     }

@@ -112,7 +112,7 @@ public struct ClusterDriver: Driver {
         let controlPlaneNode = state.machines.controlPlane.map(\.name).min()
         throw SlipwayError(
             .failed, doing: "waiting for the API to be ready", cause: health.details.joined(separator: "; "),
-            hint: "slipway ssh \(state.name) \(controlPlaneNode ?? "MACHINE") -- journalctl -u kube-apiserver -n 50",
+            hint: state.log(of: .apiserver, on: controlPlaneNode ?? "MACHINE"),
             log: await machines.unitLog(.apiserver, on: controlPlaneNode, state: state))
     }
 
@@ -250,7 +250,7 @@ public struct ClusterDriver: Driver {
         }
         throw SlipwayError(
             .failed, doing: "waiting for the node to be \(what)", cause: "timed out after \(ClusterDriver.readyTimeout)",
-            hint: "slipway ssh \(state.name) \(name) -- journalctl -u kubelet -n 50",
+            hint: state.log(of: .kubelet, on: name),
             log: await machines.unitLog(.kubelet, on: name, state: state))
     }
 

@@ -11,7 +11,7 @@ extension SlipwayError {
         // A container that is never restarted has no previous run.
         let logs: ShellCommand = pod.isFinished ? "logs" : "logs --previous"
         let command: ShellCommand = "\(state.kubectl) \(logs) --namespace \(pod.namespace) \(pod.name) --container \(crash.container)"
-        error.hint = command.description
+        error.hint = "\(command: command)"
         return error
     }
 }

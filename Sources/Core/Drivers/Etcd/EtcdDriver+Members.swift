@@ -1,5 +1,6 @@
 import Bootstrap
 import ClusterModel
+import Planning
 
 extension EtcdDriver {
     /// The timeout for a learner to catch up.
@@ -62,7 +63,7 @@ extension EtcdDriver {
                 throw SlipwayError(
                     .refused, doing: "joining etcd",
                     cause: "etcd has a member that is not in the state: \(member.name), \(member.peerURLs)",
-                    hint: "see slipway validate cluster \(state.name)")
+                    hint: "see \(slipway: "validate cluster \(state.name)")")
             }
             return EtcdFormation.Member(name: memberName, address: address)
         }
@@ -125,7 +126,7 @@ extension EtcdDriver {
             throw SlipwayError(
                 .refused, doing: doing,
                 cause: "of the \(rest.count) members that would be left, \(healthy.count) are healthy: etcd would lose its quorum",
-                hint: "fix the other members first: slipway validate cluster \(state.name) lists their problems")
+                hint: "fix the other members first: \(slipway: "validate cluster \(state.name)") lists their problems")
         }
     }
 
@@ -172,7 +173,7 @@ extension EtcdDriver {
             .refused, doing: "changing etcd's members",
             cause: others.isEmpty
                 ? "this is the only member" : "none of \(others.joined(separator: ", ")) is healthy, so there is no quorum",
-            hint: "slipway validate cluster \(state.name) lists their problems")
+            hint: "\(slipway: "validate cluster \(state.name)") lists their problems")
     }
 
     /// Returns the machines whose member is healthy, and the last error from a machine that couldn't be checked.
@@ -212,7 +213,7 @@ extension EtcdDriver {
         guard done == nil else { return }
         throw SlipwayError(
             .failed, doing: doing, cause: "etcd refused it for \(Self.timeout)" + (lines.last.map { ": \($0)" } ?? ""),
-            hint: "slipway ssh \(state.name) \(voter) -- journalctl -u etcd -n 50", log: await login.unitLog(.etcd, on: voter, state: state)
+            hint: state.log(of: .etcd, on: voter), log: await login.unitLog(.etcd, on: voter, state: state)
         )
     }
 
@@ -231,7 +232,7 @@ extension EtcdDriver {
         guard done == nil else { return }
         throw SlipwayError(
             .failed, doing: "joining etcd", cause: "the member was not \(what) within \(Self.timeout)",
-            hint: "slipway ssh \(state.name) \(name) -- journalctl -u etcd -n 50; then run the same command again",
+            hint: "\(state.log(of: .etcd, on: name)); then run the same command again",
             log: await login.unitLog(.etcd, on: name, state: state))
     }
 

@@ -1,6 +1,7 @@
 import Bootstrap
 public import ClusterModel
 import Foundation
+import Planning
 
 /// The backup that a restore uses.
 public struct RestoredBackup: Sendable {
@@ -93,13 +94,13 @@ extension EtcdDriver {
             throw SlipwayError(
                 .failed, at: Address(.host, target), doing: "unpacking backup \(snapshot)",
                 cause: "the command ended with status \(result.exitStatus)",
-                hint: "choose another backup: slipway get backups \(state.name)", log: output)
+                hint: "choose another backup: \(slipway: "get backups \(state.name)")", log: output)
         }
         throw SlipwayError(
             .failed, at: Address(.host, target), doing: "unpacking backup \(snapshot)",
             cause: output.last ?? "its disk has too little free space",
             hint: "earlier restores left old data in \(NodePaths.etcdData)/before-*: remove what you no longer need "
-                + "(slipway ssh \(state.name) \(target)), and run the same command again")
+                + "(\(slipway: "ssh \(state.name) \(target)")), and run the same command again")
     }
 
     private func start(on target: String, state: ClusterState, context: StepContext) async throws {
@@ -111,7 +112,7 @@ extension EtcdDriver {
         guard healthy == nil else { return }
         throw SlipwayError(
             .failed, doing: "restoring etcd", cause: "etcd was not healthy within \(ServiceStart.timeout)",
-            hint: "slipway ssh \(state.name) \(target) -- journalctl -u etcd -n 50; then run the same command again",
+            hint: "\(state.log(of: .etcd, on: target)); then run the same command again",
             log: await login.unitLog(.etcd, on: target, state: state))
     }
 

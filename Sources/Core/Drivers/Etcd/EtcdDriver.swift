@@ -1,5 +1,6 @@
 import Bootstrap
 public import ClusterModel
+import Planning
 
 /// Bootstraps etcd once per cluster, and changes its members one at a time.
 public struct EtcdDriver: Driver {
@@ -94,7 +95,7 @@ public struct EtcdDriver: Driver {
         guard healthy == nil else { return }
         throw SlipwayError(
             .failed, doing: "forming etcd", cause: "not all members were healthy within \(ServiceStart.timeout)",
-            hint: "slipway ssh \(state.name) \(names.first ?? "") -- journalctl -u etcd -n 50; then run the same command again",
+            hint: "\(state.log(of: .etcd, on: names.first ?? "")); then run the same command again",
             log: await login.unitLog(.etcd, on: names.first, state: state))
     }
 

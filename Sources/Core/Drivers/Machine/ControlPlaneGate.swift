@@ -27,9 +27,10 @@ struct ControlPlaneGate {
         guard !isReady else { return }
         throw SlipwayError(
             .refused, doing: "changing a control plane node", cause: lines.last ?? "the others are not healthy",
-            hint: "nothing was restarted; run slipway validate cluster \(state.name) for details. To replace the unhealthy node, power it "
-                + "off first: slipway ssh \(state.name) NAME -- systemctl poweroff; then: "
-                + "slipway rolling-update cluster \(state.name) --machine NAME --yes")
+            hint:
+                "nothing was restarted; run \(slipway: "validate cluster \(state.name)") for details. To replace the unhealthy node, power it "
+                + "off first: \(slipway: "ssh \(state.name) NAME -- systemctl poweroff"); then: "
+                + "\(slipway: "rolling-update cluster \(state.name) --machine NAME --yes")")
     }
 
     /// Checks that the node can be taken out of service permanently.
@@ -41,7 +42,7 @@ struct ControlPlaneGate {
         throw SlipwayError(
             .refused, doing: "taking a control plane node out of service",
             cause: "etcd would lose its quorum: " + (problems.isEmpty ? "this is the only member" : problems.joined(separator: ", ")),
-            hint: "fix the other members first: slipway validate cluster \(state.name) lists their problems")
+            hint: "fix the other members first: \(slipway: "validate cluster \(state.name)") lists their problems")
     }
 
     /// Returns the reason that a restart is unsafe now, if any.

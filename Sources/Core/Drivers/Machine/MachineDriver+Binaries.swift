@@ -140,14 +140,14 @@ extension MachineDriver {
         }
         let isOfKubernetes = KubernetesBinary(rawValue: name) != nil
         let previous = state.machines.values.compactMap(\.version).max()
-        let remedy =
+        let remedy: Advice =
             if !isOfKubernetes {
-                "pin a version that runs on this machine: slipway set cluster \(state.name) components.\(name).version=VERSION"
+                "pin a version that runs on this machine: \(slipway: "set cluster \(state.name) components.\(name).version=VERSION")"
             } else if let previous {
                 "use a Slipway that supports Kubernetes \(version), or stay on \(previous): "
-                    + "slipway set cluster \(state.name) kubernetesVersion=\(previous)"
+                    + "\(slipway: "set cluster \(state.name) kubernetesVersion=\(previous)")"
             } else {
-                "use a Slipway that supports Kubernetes \(version); slipway get versions lists what this one supports"
+                "use a Slipway that supports Kubernetes \(version); \(slipway: "get versions") lists what this one supports"
             }
         var error = SlipwayError(
             .refused, doing: "checking the new binaries",

@@ -22,12 +22,12 @@ extension MachineDriver {
         guard let result else {
             throw SlipwayError(
                 .failed, doing: doing, cause: "apt is still running after \(Self.upgradeTimeout)",
-                hint: "see what it is doing: slipway ssh \(state.name) \(machine) -- systemctl status slipway-patch")
+                hint: "see what it is doing: \(slipway: "ssh \(state.name) \(machine) -- systemctl status slipway-patch")")
         }
         guard result.end == .succeeded else {
             throw SlipwayError(
                 .failed, doing: doing, cause: result.end == .incomplete ? "packages of the plan are still pending" : "apt failed",
-                hint: "the remaining machines were not changed; fix the problem with slipway ssh \(state.name) \(machine), "
+                hint: "the remaining machines were not changed; fix the problem with \(slipway: "ssh \(state.name) \(machine)"), "
                     + "then run the same command again", log: result.log)
         }
         return .changed

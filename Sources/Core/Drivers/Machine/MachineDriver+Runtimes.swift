@@ -11,6 +11,6 @@ extension MachineDriver {
         throw SlipwayError(
             .failed, at: Address(.host, input.machine), doing: doing,
             cause: TerminalText.clean(missing.joined(separator: ", ")) + " (Slipway doesn't install runtimes)",
-            hint: "install it with setupScript or in the machine's image, then run: slipway update cluster \(state.name) --yes")
+            hint: "install it with setupScript or in the machine's image, then run: \(slipway: "update cluster \(state.name) --yes")")
     }
 }

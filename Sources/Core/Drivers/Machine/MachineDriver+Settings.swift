@@ -53,7 +53,7 @@ extension MachineDriver {
         throw SlipwayError(
             .refused, at: Address(.host, delivery.machine), doing: "applying the new settings",
             cause: "\(policy) can't change on a node that runs pods",
-            hint: "drain and renew each machine: slipway rolling-update cluster \(delivery.state.name) --all --yes")
+            hint: "drain and renew each machine: \(slipway: "rolling-update cluster \(delivery.state.name) --all --yes")")
     }
 
     /// Waits until the restarted services stay up, and until an API server that was serving before is ready again.
@@ -87,8 +87,8 @@ extension MachineDriver {
             log: await login.unitLog(service, on: delivery.machine, state: delivery.state))
     }
 
-    private static func correction(_ state: ClusterState) -> String {
-        "correct the spec with slipway edit cluster \(state.name), then run: slipway update cluster \(state.name) --yes"
+    private static func correction(_ state: ClusterState) -> Advice {
+        "correct the spec with \(slipway: "edit cluster \(state.name)"), then run: \(slipway: "update cluster \(state.name) --yes")"
     }
 
     /// Delivers the machine's previous settings again after new ones have failed. Everything else stays as the spec has it, so this can't

@@ -138,10 +138,10 @@ public struct MachineDriver: Driver {
         do {
             _ = try await RunContext.waiting { try await login.hosts.run(.login, on: endpoint, timeout: .seconds(20)) }
         } catch let error as SlipwayError where error.retry == .transient {
-            let advice = state.machines[machine].flatMap(state.adviceForSilentHost).map { "; \($0)" } ?? ""
+            let advice = state.machines[machine].flatMap(state.adviceForSilentHost)
             throw SlipwayError(
                 .unreachable, doing: "logging in", cause: error.cause,
-                hint: "if the host is restarting, run the same command again once it is up\(advice)")
+                hint: "if the host is restarting, run the same command again once it is up\(advice, after: "; ")")
         }
     }
 
@@ -175,7 +175,7 @@ public struct MachineDriver: Driver {
             throw SlipwayError(
                 .unreachable, doing: "logging in", cause: "no login at \(endpoint.address) within \(timeout)",
                 hint:
-                    "\(spec.cloud.provider.traits.enforcesAccess ? firewall : "")is the machine running? slipway get machines \(state.name)",
+                    "\(spec.cloud.provider.traits.enforcesAccess ? firewall : "")is the machine running? \(slipway: "get machines \(state.name)")",
                 log: await watch?.consoleLog(machine, of: state.identity) ?? [])
         }
         return result

@@ -1,5 +1,6 @@
 import Bootstrap
 import ClusterModel
+import Planning
 import Synchronization
 
 /// Starts units on a machine and waits until each is healthy.
@@ -42,7 +43,7 @@ struct ServiceStart {
         throw SlipwayError(
             .failed, doing: "joining the API's endpoint",
             cause: "the endpoint did not route to the machine within \(Self.endpointTimeout)",
-            hint: "slipway ssh \(state.name) \(machine) -- journalctl -u \(NodeService.apiserver.rawValue) -n 50",
+            hint: state.log(of: .apiserver, on: machine),
             log: await login.unitLog(.apiserver, on: machine, state: state))
     }
 
@@ -104,7 +105,7 @@ struct ServiceStart {
         guard let first = unhealthy.first.flatMap({ NodeService(rawValue: String($0)) }) else { return }
         throw SlipwayError(
             .failed, doing: "starting \(first.rawValue)", cause: "the service was not healthy within \(ServiceStart.timeout)",
-            hint: "slipway ssh \(state.name) \(machine) -- journalctl -u \(first.rawValue) -n 50",
+            hint: state.log(of: first, on: machine),
             log: await login.unitLog(first, on: machine, state: state))
     }
 
@@ -135,8 +136,8 @@ struct ServiceStart {
         throw SlipwayError(
             .refused, doing: "starting etcd", cause: "after \(Self.timeout): \(lines.last ?? "no quorum yet")",
             hint:
-                "start the other members, and check: slipway ssh \(state.name) \(machine) -- journalctl -u etcd -n 50; if most are lost "
-                + "for good: slipway restore cluster \(state.name)",
+                "start the other members, and check: \(state.log(of: .etcd, on: machine)); if most are lost "
+                + "for good: \(slipway: "restore cluster \(state.name)")",
             log: await login.unitLog(.etcd, on: machine, state: state))
     }
 
@@ -152,7 +153,7 @@ struct ServiceStart {
         throw SlipwayError(
             .refused, doing: "starting etcd", cause: "its data (\(NodePaths.etcdData)/member) is gone, and the cluster was initialised",
             hint: "run the same command again to get a new plan; "
-                + "if most members have lost their data for good: slipway restore cluster \(state.name)")
+                + "if most members have lost their data for good: \(slipway: "restore cluster \(state.name)")")
     }
 }
 

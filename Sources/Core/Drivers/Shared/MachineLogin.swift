@@ -21,7 +21,7 @@ public struct MachineLogin: Sendable {
         else {
             throw SlipwayError(
                 .notFound, at: Address(.machine, machine), doing: "logging in", cause: "the state has no address for it",
-                hint: "list the machines: slipway get machines \(state.name)")
+                hint: "list the machines: \(slipway: "get machines \(state.name)")")
         }
         let identity = try await secretsCache.secrets().sshKey.privateKeyFile
         let inside = insideAddress(of: entry)
@@ -50,7 +50,7 @@ public struct MachineLogin: Sendable {
             let output = (result.errorText + result.text).split(separator: "\n").suffix(15).map(String.init)
             throw SlipwayError(
                 .failed, at: Address(.host, machine), doing: doing, cause: "the command ended with status \(result.exitStatus)",
-                hint: "log in to investigate: slipway ssh \(state.name) \(machine)", log: output)
+                hint: "log in to investigate: \(slipway: "ssh \(state.name) \(machine)")", log: output)
         }
         return result
     }
@@ -103,7 +103,7 @@ public struct MachineLogin: Sendable {
         throw SlipwayError(
             .failed, at: Address(.host, machine), doing: "waiting until the control plane reaches its pods",
             cause: "nothing at \(bridge) answered within \(Self.routeTimeout)",
-            hint: "check that the cloud routes \(podCIDR) to this machine: slipway get machines \(state.name)")
+            hint: "check that the cloud routes \(podCIDR) to this machine: \(slipway: "get machines \(state.name)")")
     }
 
     /// Runs a script whose exit status the caller interprets.

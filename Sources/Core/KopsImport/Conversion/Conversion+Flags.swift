@@ -167,5 +167,5 @@ extension Conversion {
 }
 
 extension Verdict {
-    static func lost(_ conflict: SettingRules.Conflict) -> Verdict { .lost("\(conflict.message) (\(conflict.suggestion))") }
+    static func lost(_ conflict: SettingRules.Conflict) -> Verdict { .lost("\(conflict.message) (\(conflict.suggestion.text))") }
 }

@@ -91,7 +91,7 @@ struct Conversion {
     }
 
     private static func text(_ diagnostic: Diagnostic) -> String {
-        diagnostic.suggestion.map { "\(diagnostic.message) (\($0))" } ?? diagnostic.message
+        diagnostic.suggestion.map { "\(diagnostic.message) (\($0.text))" } ?? diagnostic.message
     }
 
     private mutating func check() throws {

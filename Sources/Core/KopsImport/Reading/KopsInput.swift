@@ -8,7 +8,7 @@ struct KopsInput {
 
     /// The label that names the cluster a group or key belongs to.
     static let ownerLabel = "kops.k8s.io/cluster"
-    static let getAll = "import what this prints: kops get all NAME -o yaml"
+    static let getAll: Advice = "import what this prints: kops get all NAME -o yaml"
     static let completed = ImportError(.refused, "the spec has all of kops' defaults, which hide what you chose", hint: getAll)
 
     /// Fields with scripts, policies and similar text, in which `${NAME}` and `{{Name}}` are literal.

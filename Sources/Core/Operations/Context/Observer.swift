@@ -105,7 +105,7 @@ package struct Observer: Sendable {
             if !outdated.isEmpty { facts.damagedFiles = Set(facts.damagedFiles + outdated.map(\.damage.description)).sorted() }
             return .reached(facts)
         } catch {
-            return .unreachable(reason: SlipwayError(wrapping: error, doing: "observing").cause)
+            return .unreachable(reason: LoginFailure(SlipwayError(wrapping: error, doing: "observing")))
         }
     }
 

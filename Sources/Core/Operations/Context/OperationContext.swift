@@ -90,7 +90,7 @@ public struct OperationContext: Sendable {
         SlipwayError(
             .refused, at: Address(.state, cluster), doing: "taking the lock",
             cause: "its state is being moved to \(destination), and that move did not finish",
-            hint: "finish it with: \(command: "slipway state move \(cluster) --to \(destination)")")
+            hint: "finish it with: \(slipway: "state move \(cluster) --to \(destination)")")
     }
 
     /// Tells the user to back up a newly created key, which exists nowhere else yet.
@@ -99,8 +99,8 @@ public struct OperationContext: Sendable {
         say("created the key \(key.path), which encrypts all secrets: back it up; without it no cluster can be changed")
     }
 
-    func say(_ message: String) {
-        emit(RunEvent(time: run.now(), elapsed: 0, kind: .message, message: message))
+    func say(_ message: Advice) {
+        emit(RunEvent(saying: message, at: run.now()))
     }
 
     /// Returns the cluster's state, after rebuilding it if the user requested a recovery.
@@ -114,8 +114,8 @@ public struct OperationContext: Sendable {
             throw SlipwayError(
                 .notFound, at: Address(.cluster, name), doing: "reading the state", cause: "\(store.location) has no such cluster",
                 hint: (known.isEmpty ? "the store has none at all (is --state right?)" : "the store has: \(known.joined(separator: ", "))")
-                    + (spec == nil ? "" : "; to create it: slipway create cluster -f FILE, or add --create to plan or update")
-                    + "; if its state was lost: slipway update cluster \(name) --recover")
+                    + (spec == nil ? "" : "; to create it: \(slipway: "create cluster -f FILE"), or add --create to plan or update")
+                    + "; if its state was lost: \(slipway: "update cluster \(name) --recover")")
         }
         return state
     }
@@ -128,7 +128,7 @@ public struct OperationContext: Sendable {
             }
             throw SlipwayError(
                 .notFound, at: Address(.cluster, name), doing: "reading the state",
-                cause: "\(name) is not a cluster, but a pool of cluster \(cluster)", hint: "slipway get pools \(cluster)")
+                cause: "\(name) is not a cluster, but a pool of cluster \(cluster)", hint: "\(slipway: "get pools \(cluster)")")
         }
     }
 

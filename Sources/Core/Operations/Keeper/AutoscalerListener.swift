@@ -19,7 +19,7 @@ struct AutoscalerListener {
             keeper.say("answering cluster-autoscaler", of: cluster)
             return nil
         } catch {
-            return SlipwayError(wrapping: error, doing: "listening for cluster-autoscaler").keeperText
+            return SlipwayError(wrapping: error, doing: "listening for cluster-autoscaler").keeperText.text
         }
     }
 

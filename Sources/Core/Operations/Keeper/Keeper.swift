@@ -109,8 +109,8 @@ public struct Keeper: Sendable {
         }
     }
 
-    func say(_ message: String, of cluster: String? = nil) {
-        emit(RunEvent(time: run.now(), elapsed: 0, kind: .message, address: cluster.map { Address(.cluster, $0) }, message: message))
+    func say(_ message: Advice, of cluster: String? = nil) {
+        emit(RunEvent(saying: message, about: cluster.map { Address(.cluster, $0) }, at: run.now()))
     }
 }
 

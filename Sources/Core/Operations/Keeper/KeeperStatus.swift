@@ -1,4 +1,4 @@
-import ClusterModel
+public import ClusterModel
 public import Foundation
 import Planning
 public import StateStore
@@ -19,6 +19,8 @@ public struct KeeperStatus: Codable, Sendable, Equatable {
     public var time: Date
     public var phase: Phase
     public var detail: String
+    /// The commands that `detail` suggests. Older keepers don't report them.
+    var commands: [Advice.Command]?
     /// Whether the last observation failed or had no data on nodes.
     var isBlind: Bool?
     /// Whether the keeper was started by `spec.keeper`.
@@ -37,7 +39,8 @@ public struct KeeperStatus: Codable, Sendable, Equatable {
     /// Returns whether the keeper has missed three heartbeats.
     public func isSilent(at now: Date) -> Bool { now.timeIntervalSince(time) > 3 * Self.heartbeat }
 
-    var text: String { detail.isEmpty ? phase.rawValue : "\(phase.rawValue): \(detail)" }
+    public var advice: Advice { Advice(text: detail, commands: commands ?? []) }
+    var text: Advice { detail.isEmpty ? "\(phase.rawValue)" : "\(phase.rawValue): \(advice)" }
     var who: String { "\(keeper.who) (process \(keeper.pid))" }
 }
 
@@ -46,35 +49,36 @@ extension ValidationReport {
     /// anyway, because its status may predate a command that has just fixed everything.
     /// - Parameter isExpected: whether the spec has keepers on the control plane.
     func with(_ status: KeeperStatus?, isExpected: Bool = false, now: Date) -> ValidationReport {
-        let remedy = "read its log on a control plane machine: slipway ssh \(cluster) MACHINE -- journalctl -u slipway-keeper"
+        let remedy: Advice = "read its log on a control plane machine: \(slipway: "ssh \(cluster) MACHINE -- journalctl -u slipway-keeper")"
         guard let status else {
             guard isExpected else { return self }
             return with(
-                condition: "keeper", summary: "none", problem: (cause: "the spec has a keeper, but none is running", remedy: remedy))
+                condition: .keeper, summary: "none", problem: (cause: "the spec has a keeper, but none is running", remedy: remedy))
         }
-        var problem: (cause: String, remedy: String)?
+        var problem: (cause: Advice, remedy: Advice)?
         var kind: Problem.Kind?
         if status.isSilent(at: now) {
             problem = (
                 "its keeper \(status.who) has been silent since \(status.time.formatted(.iso8601))",
-                isExpected ? remedy : "start it again: slipway serve \(cluster) --yes; a keeper that ends by Ctrl-C or SIGTERM signs off"
+                isExpected
+                    ? remedy : "start it again: \(slipway: "serve \(cluster) --yes"); a keeper that ends by Ctrl-C or SIGTERM signs off"
             )
         } else if status.keeper.isHolderDead {
-            problem = ("its keeper \(status.who) has exited", isExpected ? remedy : "start it again: slipway serve \(cluster) --yes")
+            problem = ("its keeper \(status.who) has exited", isExpected ? remedy : "start it again: \(slipway: "serve \(cluster) --yes")")
         } else if isExpected, status.phase == .held, status.isBlind == true {
-            problem = ("its keeper cannot see the cluster: \(status.detail)", remedy)
+            problem = ("its keeper cannot see the cluster: \(status.advice)", remedy)
         } else if let cause = status.listenerProblem {
             problem = ("its keeper cannot scale pools: \(cause)", "fix that, and the keeper continues by itself")
         } else if !isHealthy, status.phase == .held || status.phase == .needsPerson {
             kind = .heldKeeper
             // The reader is already looking at what the keeper refers to.
-            let cause = status.detail.replacing("; see: slipway validate cluster \(cluster)", with: "")
+            let cause = status.advice.omitting("validate cluster \(cluster)")
             problem = (
                 "its keeper is not making repairs: \(cause)",
                 "fix the other problems in this report yourself; the keeper resumes afterwards"
             )
         }
-        return with(condition: "keeper", summary: "\(status.keeper.who): \(status.phase.rawValue)", problem: problem, kind: kind)
+        return with(condition: .keeper, summary: "\(status.keeper.who): \(status.phase.rawValue)", problem: problem, kind: kind)
     }
 
     /// Adds the `autoscaler` condition if a pool can scale. It fails unless an autoscaler is calling a keeper.
@@ -82,18 +86,18 @@ extension ValidationReport {
         let pools = state.desired.spec.pools.filter { $0.largestSize > $0.count }.map(\.name)
         guard !pools.isEmpty else { return self }
         let subject = "\(pools.count == 1 ? "pool" : "pools") \(pools.joined(separator: ", ")) cannot scale"
-        var problem: (cause: String, remedy: String)?
+        var problem: (cause: Advice, remedy: Advice)?
         if status == nil {
-            problem = ("\(subject), because no keeper is running", "start one: slipway serve \(cluster) --yes")
+            problem = ("\(subject), because no keeper is running", "start one: \(slipway: "serve \(cluster) --yes")")
         } else if status?.isAutoscalerSilent == true {
             problem = (
                 "\(subject), because no autoscaler has called the keeper",
                 state.desired.spec.autoscaler == nil
-                    ? "install it, then update: slipway set cluster \(cluster) 'addons=[{name: autoscaler}]'"
+                    ? "install it, then update: \(slipway: "set cluster \(cluster) \("addons=[{name: autoscaler}]")")"
                     : "it connects within two minutes of the keeper's start; if it doesn't, read the keeper's log and: "
                         + "\(state.kubectl) logs --namespace kube-system --selector app=slipway-autoscaler"
             )
         }
-        return with(condition: "autoscaler", summary: problem == nil ? "connected" : "not connected", problem: problem)
+        return with(condition: .autoscaler, summary: problem == nil ? "connected" : "not connected", problem: problem)
     }
 }

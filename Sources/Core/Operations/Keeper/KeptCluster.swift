@@ -14,7 +14,7 @@ final class KeptCluster: Sendable {
         var leads = false
         /// The status that was last written to the store.
         var stored: KeeperStatus?
-        var lastMessage = ""
+        var lastMessage: Advice = ""
         /// Another keeper's last status, and when this keeper first read it.
         var heard: (status: KeeperStatus, since: Date)?
         /// The digest of the spec and secrets that the control plane last had, and when that was. Nil while anything is wrong.
@@ -291,7 +291,7 @@ final class KeptCluster: Sendable {
         history.recordFailedHosts(of: state)
         history.begin(repair, at: now)
         try await files.save(history, uid: state.uid)
-        try await report(.repairing, repair.title)
+        try await report(.repairing, "\(repair.title)")
         scaler.begin(repair)
         var losing: [String] = []
         let planner: PlanRun.PlanMaker = { open, desired, _ in
@@ -310,7 +310,7 @@ final class KeptCluster: Sendable {
             return plan
         }
         var outcome = KeeperBoard.Outcome.done
-        var detail = "done: \(repair.title)"
+        var detail: Advice = "done: \(repair.title)"
         do {
             let run = PlanRun(command: .keeper(repair.kind), planners: [planner])
             _ = try await context.execute(run, in: session, yes: true, preview: { _ in })
@@ -319,7 +319,7 @@ final class KeptCluster: Sendable {
             if !repair.kind.scales, repair.kind != .unready {
                 let current = await session.state
                 let serving = repair.kind.replaces ? repair.made.filter { current?.machines[$0] != nil } : repair.machines
-                await context.createEvents(serving, of: state, reason: "Repaired", message: detail, isWarning: false)
+                await context.createEvents(serving, of: state, reason: "Repaired", message: detail.text, isWarning: false)
             }
         } catch  where context.interrupt.isRequested {
             history.withdraw(repair)
@@ -381,32 +381,33 @@ final class KeptCluster: Sendable {
         let listenerProblem = status.listenerProblem
         switch verdict {
         case .calm where listenerProblem != nil, .waiting where listenerProblem != nil:
-            try await report(.needsPerson, listenerProblem ?? "")
+            try await report(.needsPerson, "\(listenerProblem ?? "")")
         case .calm: try await report(.watching)
-        case .stopped: try await report(.stopped, "slipway start cluster \(name) --yes starts it")
+        case .stopped: try await report(.stopped, "\(slipway: "start cluster \(name) --yes") starts it")
         case .waiting(let why): try await report(.waiting, why)
         case .held(let why): try await report(.held, why)
         case .needsPerson(let why): try await report(.needsPerson, why)
-        case .repair(let repair): try await report(.wouldRepair, repair.title)
+        case .repair(let repair): try await report(.wouldRepair, "\(repair.title)")
         }
     }
 
     /// Reports a round without an observation. The duration of problems is counted again from the next observation.
-    private func reportWithoutObserving(_ phase: KeeperStatus.Phase, _ detail: String) async throws {
+    private func reportWithoutObserving(_ phase: KeeperStatus.Phase, _ detail: Advice) async throws {
         memory.withLock { memory in
             memory.watch = FaultTracker()
             memory.verified = nil
             memory.gauges = KeeperBoard.Gauges(needsAttention: phase == .held)
         }
-        let obstacle: String? = phase == .held ? detail : nil
+        let obstacle: String? = phase == .held ? detail.text : nil
         scaler.track(obstacles: { _ in PoolObstacles(growth: obstacle, removal: obstacle) })
         try await report(phase, detail)
     }
 
-    private func report(_ phase: KeeperStatus.Phase, _ detail: String = "") async throws {
-        let update = memory.withLock { memory -> String? in
+    private func report(_ phase: KeeperStatus.Phase, _ detail: Advice = "") async throws {
+        let update = memory.withLock { memory -> Advice? in
             memory.status.phase = phase
-            memory.status.detail = detail
+            memory.status.detail = detail.text
+            memory.status.commands = detail.commands.isEmpty ? nil : detail.commands
             guard memory.lastMessage != memory.status.text else { return nil }
             memory.lastMessage = memory.status.text
             return memory.lastMessage

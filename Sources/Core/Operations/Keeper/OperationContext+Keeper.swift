@@ -42,7 +42,7 @@ extension OperationContext {
     }
 
     /// Returns why this store or this release of Slipway may not change the cluster, or nil if it may.
-    private func refusal(of state: ClusterState, secrets: SecretsMark?, seen: Observation) async throws -> String? {
+    private func refusal(of state: ClusterState, secrets: SecretsMark?, seen: Observation) async throws -> Advice? {
         do {
             try await Admission(self).checkStore(state, seen: seen.cloud)
             try await Admission(self).checkAge(state, secrets: secrets, seen: seen)
@@ -126,5 +126,5 @@ extension ClusterClients {
 
 extension SlipwayError {
     /// The error and its hint in one line, for a keeper's status and log.
-    var keeperText: String { "\(self)" + (hint.map { "; \($0)" } ?? "") }
+    var keeperText: Advice { "\(self)\(hint, after: "; ")" }
 }

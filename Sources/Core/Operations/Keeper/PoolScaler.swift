@@ -52,7 +52,7 @@ public final class PoolScaler: Sendable {
         let status = memory.withLock { $0.status }
         let absent: [KeeperStatus.Phase] = [.paused, .stopped, .standingBy, .ended]
         guard absent.contains(status?.phase ?? .ended) else { return }
-        throw SlipwayError(.tryAgain, doing: "asking the keeper", cause: status?.text ?? "it has not checked the cluster yet")
+        throw SlipwayError(.tryAgain, doing: "asking the keeper", cause: status?.text.text ?? "it has not checked the cluster yet")
     }
 
     /// - Throws: `.notFound`.

@@ -54,20 +54,20 @@ extension ClusterSession {
             if !stays.isEmpty, drain.deletesCustomObjects != true, drain.deletesManifestData != true {
                 plan.warnings.append(
                     "\(name): these stay in the cluster, because they may hold data, unless you pass --delete-custom-objects: "
-                        + stays.joined(separator: ", "))
+                        + "\(stays.joined(separator: ", "))")
             }
             let data = leftovers.filter { $0.fate == .dataKeptUnlessListed }.map(\.reference.title)
             if !data.isEmpty, drain.deletesManifestData != true {
                 plan.warnings.append(
                     "\(name): these stay in the cluster with their data, unless you pass --delete-manifest-data: "
-                        + data.joined(separator: ", "))
+                        + "\(data.joined(separator: ", "))")
             }
             if addon == nil, name == AddonSpec.loadBalancerController { plan.warnings += try await strandedLoadBalancers(access) }
             let isUpgrade = record?.wasInstalled ?? false
             let now = objects.filter { ChartHook($0)?.isFor(upgrade: isUpgrade) != false }
             let found = try await warnings(on: now, of: name, isOutline: addon?.stored != nil, ownership: ownership, access: access)
             let secrets: Set<String> = found.isEmpty ? [] : addon?.stored?.objects?.secretTexts ?? []
-            plan.warnings += found.map { $0.hiding(secrets) }
+            plan.warnings += found.map { "\($0.hiding(secrets))" }
         }
         return plan
     }
@@ -79,12 +79,12 @@ extension ClusterSession {
         let digest = seen.cluster.addons?[name]
         let installed = try await clients.objects.installed(digest: digest ?? "")
         let wanted = desired.spec.manifests?.first { $0.name == name }?.objects
-        var notes: [String] = []
+        var notes: [Advice] = []
         if let wanted {
             let isNew = isNewCluster || seen.cluster.api.status == .ready && digest == nil
             let changes = wanted.changes(since: installed, isNew: isNew, isUpgrade: isNew ? false : digest == "" ? nil : true)
             plan.steps[index].objects = changes
-            if installed?.inputs != wanted.inputs { plan.warnings += wanted.warnings }
+            if installed?.inputs != wanted.inputs { plan.warnings += wanted.warnings.map(Advice.init(text:)) }
             if changes.contains(where: { $0.title.hasPrefix("CustomResourceDefinition ") }) {
                 notes.append("\(name): its CRDs are applied first, also in upgrades, and stay if the entry is removed.")
             }
@@ -96,7 +96,7 @@ extension ClusterSession {
     }
 
     /// Warns about the load balancers that nothing would update or delete once the Load Balancer Controller is removed.
-    private func strandedLoadBalancers(_ access: any ClusterAccess) async throws -> [String] {
+    private func strandedLoadBalancers(_ access: any ClusterAccess) async throws -> [Advice] {
         let bindings = try await access.get(path: "/apis/elbv2.k8s.aws/v1beta1/targetgroupbindings")?["items"]?.elements ?? []
         let services = Set(bindings.map { "\($0["metadata"]?["namespace"]?.text ?? "")/\($0["spec"]?["serviceRef"]?["name"]?.text ?? "")" })
         guard !services.isEmpty else { return [] }
@@ -113,7 +113,7 @@ extension ClusterSession {
         do {
             try await ownership.check(objects)
         } catch let error as SlipwayError where error.code == .refused {
-            return ["\(addon): it will be refused: \(error.cause); \(error.hint ?? "")"]
+            return ["\(addon): it will be refused: \(error.cause); \(error.hint?.text ?? "")"]
         }
         return try await objects.concurrentMap { object -> [String] in
             if isOutline, object["kind"] == "CustomResourceDefinition" { return [] }

@@ -28,7 +28,8 @@ extension ClusterSession {
                 }
             } catch {
                 let cause = SlipwayError(wrapping: error, doing: "cleaning up").description
-                context.say("some nodes may still be cordoned: \(cause); slipway update cluster \(plan.cluster.name) --yes uncordons them")
+                context.say(
+                    "some nodes may still be cordoned: \(cause); \(slipway: "update cluster \(plan.cluster.name) --yes") uncordons them")
             }
             throw failure
         }

@@ -160,9 +160,11 @@ struct ClusterSession: Sendable {
         if let note = plan.noteOnOtherRestarts { plan.notes = (plan.notes ?? []) + [note] }
         // For existing machines these warnings would come too late.
         if plan.steps.contains(where: { [.createMachine, .resizeMachine].contains($0.action.name) }) {
-            plan.warnings += try await cloud.warnings(on: sized.fallingBack(from: full))
-            if seen.cloud.machines.isEmpty { plan.warnings += try await cloud.warnings(onCreating: sized.fallingBack(from: full)) }
-            if let uploads = await uploadWarning(onUploadsOf: plan, for: desired.spec) { plan.warnings.append(uploads) }
+            plan.warnings += try await cloud.warnings(on: sized.fallingBack(from: full)).map(Advice.init(text:))
+            if seen.cloud.machines.isEmpty {
+                plan.warnings += try await cloud.warnings(onCreating: sized.fallingBack(from: full)).map(Advice.init(text:))
+            }
+            if let uploads = await uploadWarning(onUploadsOf: plan, for: desired.spec) { plan.warnings.append("\(uploads)") }
         }
         for step in plan.steps where step.action.name == .applyAddon {
             guard let blocker = await cloud.blocker(to: step.address.name) else { continue }

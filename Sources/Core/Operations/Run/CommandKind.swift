@@ -1,3 +1,4 @@
+import ClusterModel
 import PlanAudit
 import Planning
 
@@ -116,12 +117,12 @@ enum CommandKind: Equatable {
     var rollsAll: Bool { if case .roll(let selection) = self { selection.isForced } else { self == .rotateMachines } }
 
     /// The command that accepts the flags which allow the loss of pods, or nil if this one accepts them itself.
-    func commandAcceptingLosses(on cluster: String) -> String? {
+    func commandAcceptingLosses(on cluster: String) -> ShellCommand? {
         switch self {
-        case .create, .amend, .restore, .start: "slipway update cluster \(cluster) --yes"
+        case .create, .amend, .restore, .start: "update cluster \(cluster) --yes"
         // A saved plan knows the command that created it.
         case .apply, .applyPhases: nil
-        case .keeper: "slipway reconcile cluster \(cluster) --yes"
+        case .keeper: "reconcile cluster \(cluster) --yes"
         case .update, .roll, .upgrade, .reconcile, .rotateKeys, .rotateMachines, .patch, .stop, .delete, .deleteMachine, .deletePool: nil
         }
     }

@@ -27,6 +27,6 @@ extension Phases {
     /// Reports if kubeconfigs with this URL are outdated.
     func reportNewAPIURL(replacing old: String?) async throws {
         guard let old, let new = try await open.session.known().apiURL, new != old else { return }
-        open.context.say("the API's address is now \(new); export the kubeconfig again: slipway export kubeconfig \(desired.name)")
+        open.context.say("the API's address is now \(new); export the kubeconfig again: \(slipway: "export kubeconfig \(desired.name)")")
     }
 }

@@ -92,7 +92,7 @@ extension Phases {
     }
 
     /// A forecast lists only disruptions, but new machines cost money.
-    private static func note(onMachinesCreatedBy plans: [Plan]) -> String? {
+    private static func note(onMachinesCreatedBy plans: [Plan]) -> Advice? {
         let counts = Dictionary(plans.flatMap(\.newMachines).map { ($0.instanceType, 1) }, uniquingKeysWith: +)
         guard !counts.isEmpty else { return nil }
         let kinds = counts.sorted { $0.key < $1.key }.map { "\(TerminalText.counted($0.value, "machine")) of type \($0.key)" }
@@ -169,9 +169,8 @@ extension Phases {
 extension Plan {
     /// The plan for a command that rolls the machines itself, and so shouldn't advise the user to.
     var withoutRollAdvice: Plan {
-        let advice = ": slipway rolling-update cluster \(cluster.name)"
         var plan = self
-        plan.warnings = warnings.map { $0.hasSuffix(advice) ? String($0.dropLast(advice.count)) : $0 }
+        plan.warnings = warnings.map { $0.omitting("rolling-update cluster \(cluster.name)") }
         return plan
     }
 

@@ -14,7 +14,7 @@ struct Phases {
 
     private var session: any StateSession { open.session }
     private var command: CommandKind { run.command }
-    var commandAcceptingLosses: String? { run.savedPlan?.planCommand ?? command.commandAcceptingLosses(on: desired.name) }
+    var commandAcceptingLosses: ShellCommand? { run.savedPlan?.planCommand ?? command.commandAcceptingLosses(on: desired.name) }
 
     func apply(show: (Plan) -> Void) async throws -> [OperationResult] {
         try await Admission(open.context).takeOverIfRecovering(try await session.known(), in: open.cloud)
@@ -72,7 +72,7 @@ struct Phases {
         // A restore begins with a backup, and the members that it replaces may be unable to start.
         if index == 0, command.appliesSpec, command != .restore { try await open.refuseEtcdUpgradeWhileStopped(to: desired) }
         if index == 0, state.network == nil, state.machines.isEmpty, !plan.newMachines.isEmpty {
-            plan.warnings += try await open.cloud.checkPermissions(toCreate: desired, as: state.identity)
+            plan.warnings += try await open.cloud.checkPermissions(toCreate: desired, as: state.identity).map(Advice.init(text:))
         }
         guard run.planners.count > 1 else { return plan }
         let isLast = index == run.planners.count - 1

@@ -18,14 +18,16 @@ extension RunFailure {
         let addons = missing.filter { $0 != AddonSpec.dns && spec.lists(addon: $0) }
         let manifests = (spec.manifests ?? []).map(\.name).filter(missing.contains)
         let names = addons + manifests
-        let commands = Self.edits(dropping: addons, manifests, from: spec).map { "slipway set cluster \(cluster.name) \($0.shellWords)" }
-        let advice =
+        let commands: [Advice] = Self.edits(dropping: addons, manifests, from: spec).map {
+            "\(slipway: "set cluster \(cluster.name) \(words: $0)")"
+        }
+        let advice: Advice =
             (lacksDNS ? "" : "the rest of the cluster is ready to use; ")
             + "to continue without \(names.joined(separator: " and ")), edit your spec file if you have one, or run: "
-            + (commands + ["slipway update cluster \(cluster.name) --yes"]).joined(separator: "; then: ")
+            + (commands + ["\(slipway: "update cluster \(cluster.name) --yes")"]).joined(separator: "; then: ")
         var failure = self
         for (index, error) in report.errors.enumerated() where names.contains(error.address?.name ?? "") {
-            failure.report.errors[index].hint = (error.hint.map { "\($0); " } ?? "") + advice
+            failure.report.errors[index].hint = [error.hint, advice].compactMap(\.self).joined(separator: "; ")
         }
         return failure
     }

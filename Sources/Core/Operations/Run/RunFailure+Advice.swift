@@ -5,13 +5,14 @@ import Planning
 /// Advice that a driver can't give, because it knows neither the command nor the health of machines before the run.
 extension RunFailure {
     /// For a command without drain flags, names the command that has them wherever a hint suggests one.
-    func namingCommandForFlags(_ command: String?) -> RunFailure {
+    func namingCommandForFlags(_ command: ShellCommand?) -> RunFailure {
         guard let command else { return self }
         var failure = self
-        for index in report.errors.indices {
-            failure.report.errors[index].hint = report.errors[index].hint?.replacing(/--force-drain|--skip-pod-wait/) {
-                "\(command) \($0.output)"
-            }
+        for (index, error) in report.errors.enumerated() {
+            failure.report.errors[index].hint = error.hint?.parts.map { part -> Advice in
+                guard case .consent(let consent) = part else { return Advice(parts: [part]) }
+                return "\(slipway: "\(command) \(consent.rawValue)")"
+            }.joined(separator: "")
         }
         return failure
     }
@@ -26,11 +27,12 @@ extension RunFailure {
         for (index, error) in report.errors.enumerated() {
             // A refusal is about other machines or about pods.
             guard error.code != .refused, let address = error.address, [.host, .service, .node].contains(address.kind),
-                let machine = state.machines[String(address.name.prefix { $0 != "/" })], machine.isNode, state.etcd.isInitialised,
+                let machine = state.machines[address.machine], machine.isNode, state.etcd.isInitialised,
                 broken.contains(machine.name) || error.code == .unreachable && address.kind == .host,
-                let advice = state.replacementAdvice(for: machine), error.hint?.contains(advice) != true
+                let advice = state.replacementAdvice(for: machine), error.hint?.parts.contains(advice.parts) != true
             else { continue }
-            failure.report.errors[index].hint = (error.hint.map { "\($0); " } ?? "") + "if the machine stays broken, \(advice)"
+            failure.report.errors[index].hint = [error.hint, "if the machine stays broken, \(advice)"].compactMap(\.self).joined(
+                separator: "; ")
         }
         return failure
     }

@@ -23,7 +23,7 @@ enum AccountCheck {
                 + (state.account ?? "an account or on a host that its state does not name"),
             hint: "use the credentials or the host that it was created with"
                 + (forgetting
-                    ? "; if nothing of it is left anywhere: slipway delete cluster \(state.name) --yes --forget-machines" : ""))
+                    ? "; if nothing of it is left anywhere: \(slipway: "delete cluster \(state.name) --yes --forget-machines")" : ""))
     }
 }
 

@@ -34,7 +34,7 @@ struct Admission {
         throw SlipwayError(
             .refused, at: Address(.state, state.name), doing: Self.doing, cause: "the cluster belongs to another store: \(owner)",
             hint: "use that store: \(command: "--state \(owner)"); only if it no longer exists, take the cluster over: "
-                + "slipway update cluster \(state.name) --recover --yes")
+                + "\(slipway: "update cluster \(state.name) --recover --yes")")
     }
 
     /// A store that was copied keeps its id, and one that was rebuilt keeps its location. So both have to differ.
@@ -65,7 +65,8 @@ struct Admission {
             .refused, at: Address(.state, state.name), doing: Self.doing,
             cause: "the store has an older copy of the state: cluster \(state.uid) was deleted and created again as \(other.identity.uid)",
             hint: "use the current copy of the store; if there is none, forget the deleted cluster: "
-                + "slipway delete cluster \(state.name) --uid \(state.uid) --yes; then: slipway update cluster \(state.name) --recover")
+                + "\(slipway: "delete cluster \(state.name) --uid \(state.uid) --yes"); then: \(slipway: "update cluster \(state.name) --recover")"
+        )
     }
 
     func checkAge(_ state: ClusterState, secrets: SecretsMark?, seen: Observation) async throws {
@@ -74,7 +75,7 @@ struct Admission {
         throw SlipwayError(
             .refused, at: Address(.state, state.name), doing: Self.doing,
             cause: "the store has an older copy of the state: another spec was applied after it",
-            hint: "take what is newer from the cluster: slipway update cluster \(state.name) --recover")
+            hint: "take what is newer from the cluster: \(slipway: "update cluster \(state.name) --recover")")
     }
 
     /// The serial alone isn't enough, because edits of the spec raise it in an older copy, too.

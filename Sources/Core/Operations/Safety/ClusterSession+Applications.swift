@@ -51,7 +51,8 @@ extension ClusterSession {
         let names = Self.list(down.map(\.application))
         guard let first = failed.first?.status else {
             let isUnrelated = down.allSatisfy { bystanders.contains($0.application) }
-            return context.say(isUnrelated ? "warning: \(problem)\(names); the command didn't touch those pods' nodes" : problem + names)
+            return context.say(
+                isUnrelated ? "warning: \(problem)\(names); the command didn't touch those pods' nodes" : "\(problem)\(names)")
         }
         var error = await first.refusal(
             doing: "checking that applications run again", problem: problem + names, controller: nil, state: state, cluster: cluster)
@@ -118,11 +119,11 @@ extension ClusterSession {
                     guard let (status, problem) = try await check().first else { return true }
                     let waited = context.run.now().timeIntervalSince(start)
                     guard waited >= WaitNotice.delay, explained.withLock({ $0.insert(status.application).inserted }) else { return nil }
-                    context.say(
-                        WaitNotice.text(
-                            "waiting: \(await status.explaining(problem, cluster: cluster))",
-                            left: Self.recoveryTimeout / .seconds(1) - waited,
-                            wayOut: "to go on without it: \(status.application.exemption(using: state.kubectl))"))
+                    let notice = WaitNotice.text(
+                        "waiting: \(await status.explaining(problem, cluster: cluster))",
+                        left: Self.recoveryTimeout / .seconds(1) - waited,
+                        wayOut: "to go on without it: \(status.application.exemption(using: state.kubectl))")
+                    context.say("\(notice)")
                     return nil
                 }
             }
@@ -130,7 +131,7 @@ extension ClusterSession {
         } catch is CancellationError {
             throw SlipwayError(
                 .tryAgain, doing: "checking that applications run again", cause: "interrupted after the last step",
-                hint: "check the cluster: slipway validate cluster \(state.name)")
+                hint: "check the cluster: \(slipway: "validate cluster \(state.name)")")
         }
     }
 }

@@ -34,7 +34,7 @@ extension ClusterSession {
 
     /// Names the applications that an earlier run has harmed, and that the plan would wait for.
     private func warnings(onHarmBefore plan: Plan, towards desired: Cluster, seen: Observation, drain: DrainOverrides) async throws
-        -> [String]
+        -> [Advice]
     {
         guard plan.mayEndPods, !plan.takesClusterDown, drain.skipsPodWait != true, let pods = seen.cluster.workload?.pods,
             let baseline = try await notes().baseline, !baseline.isTakenBack(by: desired.spec)

@@ -13,7 +13,7 @@ extension ClusterSession {
         context.say(
             state.isBetweenReleases && state.releaseBeforeUpgrade == nil
                 ? "backup \(backup.id) has the cluster as it is now, between two releases"
-                : "backup \(backup.id) has everything as it was: slipway restore cluster \(state.name) --backup \(backup.id)")
+                : "backup \(backup.id) has everything as it was: \(slipway: "restore cluster \(state.name) --backup \(backup.id)")")
         try await note(.upgradeTarget(desired.spec.kubernetesVersion))
         await memory.recordUpgradePrepared()
     }
@@ -73,7 +73,8 @@ extension ClusterSession {
         return SlipwayError(
             .refused, at: Address(.cluster, state.name), doing: "planning the upgrade",
             cause: "clients use APIs that Kubernetes \(version) removed: \(found.sorted().map(\.description).joined(separator: ", "))",
-            hint: "the audit log (slipway ssh) names them; update them and restart the API servers to reset their metrics, or accept the "
+            hint:
+                "the audit log (\(slipway: "ssh")) names them; update them and restart the API servers to reset their metrics, or accept the "
                 + "risk with --break-clients")
     }
 }

@@ -9,10 +9,11 @@ struct LossChecks {
     let seen: Observation
     let drain: DrainOverrides
     /// The command that takes the flags which allow the losses, or nil for the running command.
-    let accepting: String?
+    let accepting: ShellCommand?
 
-    private func command(with consents: [Plan.Consent]) -> String {
-        ([accepting].compactMap(\.self) + consents.map(\.rawValue)).joined(separator: " ")
+    private func command(with consents: [Plan.Consent]) -> Advice {
+        let flags = ShellCommand(consents.map(\.rawValue))
+        return accepting.map { "\(slipway: "\($0) \(flags)")" } ?? "\(flags)"
     }
 
     var volumes: Verdict? {
@@ -45,11 +46,11 @@ struct LossChecks {
         let refused = (plan.outages ?? []).filter(\.needsConsent)
         guard let first = refused.first(where: { $0.remedy != nil }) ?? refused.first else { return nil }
         let named = refused.prefix(5).map { "\($0.application): \($0.explanation)" }
-        let remedy =
+        let remedy: Advice =
             switch first.cause {
             case .taint: "give the pods a toleration without tolerationSeconds, or add a pool that can take them"
             case .label: "keep the label, or change the pods' node selector first"
-            case .limit: "move the pods, or correct the spec with slipway edit cluster \(state.name)"
+            case .limit: "move the pods, or correct the spec with \(slipway: "edit cluster \(state.name)")"
             case .noOtherNode: "uncordon or repair another node"
             case .nowhereToGo, .singleReplica, .noRoom, .preempted, .blocked:
                 "add a node that can take the pods, or scale the application to zero"

@@ -96,11 +96,13 @@ extension Baseline {
                 remedy(for: harm.entry.application, in: state))
         }
         return ValidationReport.Condition(
-            name: "applications", summary: "the unfinished change has cost no application a pod", problems: problems)
+            name: .applications, summary: "the unfinished change has cost no application a pod", problems: problems)
     }
 
-    fileprivate func remedy(for application: Application, in state: ClusterState) -> String {
-        let back = commandTakingBack(state.desired).map { "; to go back: \($0), then slipway reconcile cluster \(state.name) --yes" }
+    fileprivate func remedy(for application: Application, in state: ClusterState) -> Advice {
+        let back: Advice? = commandTakingBack(state.desired).map {
+            "; to go back: \($0), then \(slipway: "reconcile cluster \(state.name) --yes")"
+        }
         return
             "fix the pods, or scale the application down\(back ?? ""); to accept the loss: \(application.exemption(using: state.kubectl))"
     }

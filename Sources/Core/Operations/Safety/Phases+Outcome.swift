@@ -54,7 +54,7 @@ extension Phases {
         }
         if case .rolled(let selection) = goal { gaps += Self.skipped(of: selection, in: state) }
         guard !gaps.isEmpty else { return }
-        var hints: [String] = []
+        var hints: [Advice] = []
         for hint in gaps.map({ hint(for: $0.remedy, goal: goal) }) where !hints.contains(hint) { hints.append(hint) }
         throw SlipwayError(
             .failed, at: Address(.cluster, state.name), doing: "verifying the result",
@@ -112,12 +112,12 @@ extension Phases {
         }
     }
 
-    private func hint(for remedy: Gap.Remedy, goal: Goal) -> String {
+    private func hint(for remedy: Gap.Remedy, goal: Goal) -> Advice {
         let name = desired.name
         switch (goal, remedy) {
         case (.allStopped, _), (.allRunning, _), (_, .patch): return "run the same command again"
-        case (_, .update): return "repair it: slipway update cluster \(name) --yes"
-        case (_, .roll): return "once the machine responds, change it: slipway rolling-update cluster \(name) --yes"
+        case (_, .update): return "repair it: \(slipway: "update cluster \(name) --yes")"
+        case (_, .roll): return "once the machine responds, change it: \(slipway: "rolling-update cluster \(name) --yes")"
         case (_, .deleteByHand): return "delete the machine with the cloud's own tools"
         }
     }

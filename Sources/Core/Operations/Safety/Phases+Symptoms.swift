@@ -29,6 +29,6 @@ extension Phases {
         guard let failure = failures.first else { return }
         throw SlipwayError(
             .failed, at: Address(.addon, AddonSpec.dns), doing: "waiting for DNS to work after the reset", cause: failure,
-            hint: "the edits are gone, so look for another cause: slipway validate cluster \(state.name)")
+            hint: "the edits are gone, so look for another cause: \(slipway: "validate cluster \(state.name)")")
     }
 }

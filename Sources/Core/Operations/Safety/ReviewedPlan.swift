@@ -46,7 +46,7 @@ extension Phases {
             switch try await verdict(of: check, on: plan, installsRelease: installsRelease, isPreview: true) {
             case .refuses(let error): throw error
             case .needsConsent(let consents, _): missing += consents
-            case .informs(let note): plan.notes = [note] + (plan.notes ?? [])
+            case .informs(let note): plan.notes = ["\(note)"] + (plan.notes ?? [])
             case nil: break
             }
         }

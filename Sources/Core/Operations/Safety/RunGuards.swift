@@ -44,15 +44,14 @@ extension ClusterSession {
         let ignored = broken.intersection(leaving)
         let counted: Set<String> = entry?.role == .worker ? [machine] : concerned.subtracting(ignored).filter { $0 != entry?.replaces }
         let problems = report.conditions.filter { !Self.conditionsForLater.contains($0.name) }.flatMap { condition in
-            let machines = condition.name == "content" ? counted.subtracting(leaving) : counted
-            return condition.problems.filter { problem in
-                let parts = problem.address.split(separator: "/").map(String.init)
-                return parts.count > 1 && (parts[1] == state.name || machines.contains(parts[1]))
-            }
+            let machines = condition.name == .content ? counted.subtracting(leaving) : counted
+            return condition.problems.filter { $0.address.machine == state.name || machines.contains($0.address.machine) }
         }
         return (problems.isEmpty ? try await checks.problems(of: machine, state: state) : problems).map { "\($0.address): \($0.cause)" }
     }
 
     /// The machine count and the network's zones differ from the spec until a roll ends. Certificates, add-ons and their pods can wait.
-    private static let conditionsForLater: Set<String> = ["network", "machines", "certificates", "addons", "system-pods"]
+    private static let conditionsForLater: Set<ValidationReport.Condition.Name> = [
+        .network, .machines, .certificates, .addons, .systemPods,
+    ]
 }

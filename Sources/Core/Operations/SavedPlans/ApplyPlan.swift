@@ -87,7 +87,7 @@ public struct ApplyPlan: Sendable {
             throw SlipwayError(
                 .refused, at: Address(.cluster, state.name), doing: "planning",
                 cause: "a kubelet policy can't change on a node that runs pods, and a saved plan doesn't drain nodes for that",
-                hint: "drain and renew each machine: slipway rolling-update cluster \(state.name) --all --yes")
+                hint: "drain and renew each machine: \(slipway: "rolling-update cluster \(state.name) --all --yes")")
         }
         for outage in plans.flatMap({ $0.outages ?? [] }) where plan.outages?.contains(outage) != true {
             // The preview of an earlier phase has the expected outages. `apply` also compares consents with the roll as planned now.
@@ -166,7 +166,7 @@ public struct ApplyPlan: Sendable {
             let name = file.plan.cluster.name
             if isBegun {
                 let status = started?.isFinished == true ? "" : "the plan was partly applied; "
-                error.hint = "\(status)to make the cluster match its spec: slipway update cluster \(name) --yes"
+                error.hint = "\(status)to make the cluster match its spec: \(slipway: "update cluster \(name) --yes")"
             }
             return error
         }

@@ -4,15 +4,15 @@ import Planning
 /// The reasons not to apply a saved plan.
 extension PlanFile {
     /// The command that plans the same change again.
-    var planCommand: String {
+    var planCommand: ShellCommand {
         let words = (options ?? []) + (plan.limits == nil ? [] : ["--reconcile"])
-        return "\(command: "slipway plan cluster \(plan.cluster.name) \(words: words) --out FILE")"
+        return "plan cluster \(plan.cluster.name) \(words: words) --out FILE"
     }
 
     func refusal(_ cause: String) -> SlipwayError {
         SlipwayError(
             .refused, at: Address(.cluster, plan.cluster.name), doing: "applying the plan", cause: cause,
-            hint: "create a new plan: \(planCommand)")
+            hint: "create a new plan: \(slipway: planCommand)")
     }
 
     /// - Parameter location: the URL of a store that has another cluster under the plan's name.

@@ -66,7 +66,7 @@ public struct PlanFile: Codable, Sendable, Equatable {
         func refuse(_ cause: String) -> SlipwayError {
             SlipwayError(
                 .usage, doing: "reading the plan \(path)", cause: cause,
-                hint: "create one with: slipway plan cluster NAME --out FILE")
+                hint: "create one with: \(slipway: "plan cluster NAME --out FILE")")
         }
         struct Head: Decodable {
             var kind: String
@@ -74,7 +74,7 @@ public struct PlanFile: Codable, Sendable, Equatable {
         }
         guard let head = try? JSONDecoder().decode(Head.self, from: data), head.kind == "PlanFile" else {
             var error = refuse("the file is not a plan file")
-            error.hint = error.hint.map { "\($0); if it is a spec: \(command: "slipway apply -f \(path)")" }
+            error.hint = error.hint.map { "\($0); if it is a spec: \(slipway: "apply -f \(path)")" }
             throw error
         }
         guard (1...currentFormatVersion).contains(head.formatVersion) else {

@@ -69,7 +69,7 @@ extension ClusterSession {
         guard isStopped || !started.isFinished else { return }
         var error = file.refusal("\(started.summary), and the cluster was stopped after it began")
         if isStopped {
-            error.hint = "when the cluster should run again, start it before you plan: slipway start cluster \(state.name) --yes"
+            error.hint = "when the cluster should run again, start it before you plan: \(slipway: "start cluster \(state.name) --yes")"
         }
         throw error
     }

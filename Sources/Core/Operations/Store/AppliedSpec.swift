@@ -23,11 +23,11 @@ struct AppliedSpec {
     }
 
     /// Returns a warning if the plan of a narrow command may deliver part of an unfinished update.
-    func warning(for plan: Plan) -> String? {
+    func warning(for plan: Plan) -> Advice? {
         let delivering: Set<Action.Name> = [.ensureNetwork, .createMachine, .installBinaries, .installContent, .admitNode, .applyAddon]
         guard isUnfinished, plan.steps.contains(where: { delivering.contains($0.action.name) }) else { return nil }
         return "the last change of the spec was only partly applied, and whatever this plan sets up gets that change too; "
-            + "to review it: slipway update cluster \(cluster.name)"
+            + "to review it: \(slipway: "update cluster \(cluster.name)")"
     }
 }
 

@@ -24,7 +24,8 @@ struct NotesFile: Sendable {
                 .refused, at: Address(.state, cluster.name), doing: "reading \(store.keepers.location)/\(Self.path(of: cluster.name))",
                 cause: "it is damaged, or a newer Slipway wrote it",
                 hint: "use that Slipway, or replace the file with notes.previous.json from the same folder; "
-                    + "if there is none, move the file away, and review the pending changes: slipway reconcile cluster \(cluster.name)")
+                    + "if there is none, move the file away, and review the pending changes: \(slipway: "reconcile cluster \(cluster.name)")"
+            )
         }
         guard document.uid == cluster.uid else { return }
         notes = document.body

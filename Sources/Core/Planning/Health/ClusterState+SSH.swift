@@ -2,7 +2,20 @@ public import ClusterModel
 
 extension ClusterState {
     /// Returns the command that runs `command` on a machine. Its words are quoted twice, because the machine's shell splits them again.
-    public func ssh(_ machine: String, _ command: ShellCommand) -> ShellCommand {
-        "slipway ssh \(name) \(machine) -- \(words: command.words.map(\.shellWord))"
+    public func ssh(_ machine: String, _ command: ShellCommand) -> Advice {
+        "\(slipway: "ssh \(name) \(machine) -- \(words: command.words.map(\.shellWord))")"
     }
+
+    /// Returns the command that prints the end of a unit's log.
+    public func log(of unit: NodeService, on machine: String) -> Advice { ssh(machine, "journalctl -u \(unit.rawValue) -n 50") }
+}
+
+extension Advice {
+    /// The machines that the advice logs in to, each with the command that it runs there.
+    var logins: [(machine: String, command: ArraySlice<String>)] {
+        commands.map(\.words).filter { $0.starts(with: ["slipway", "ssh"]) && $0.count > 3 }.map { ($0[3], $0.dropFirst(5)) }
+    }
+
+    /// The first namespace that one of its commands looks at.
+    var namespace: String? { commands.lazy.compactMap { $0.words.drop { $0 != "--namespace" }.dropFirst().first }.first }
 }

@@ -6,10 +6,10 @@ struct EditedAddon {
     private let name: String
     private let edits: [ClusterObservation.EditedObject]
     private let state: ClusterState
-    /// The starts of the addresses of its pods.
+    /// The starts of the names of its pods.
     private var podPrefixes: [String] = []
-    /// The words with which problems of the whole cluster name its Services and APIs.
-    private var mentions: [String] = []
+    /// Its Services and APIs.
+    private var backends: [ValidationReport.Problem.Kind] = []
 
     static func all(in observation: Observation, state: ClusterState) -> [EditedAddon] {
         state.desired.spec.wantedAddons.compactMap { addon in
@@ -23,16 +23,16 @@ struct EditedAddon {
             let name = object["metadata"]?["name"]?.text ?? ""
             let title = "\(object["metadata"]?["namespace"]?.text ?? "default")/\(name)"
             switch object["kind"]?.text {
-            case "Deployment"?, "DaemonSet"?, "StatefulSet"?: podPrefixes.append("\(Address(.pod, title))-")
-            case "Service"?: mentions.append("Service \(title) ")
-            case "APIService"?: mentions.append("API \(name) ")
+            case "Deployment"?, "DaemonSet"?, "StatefulSet"?: podPrefixes.append("\(title)-")
+            case "Service"?: backends.append(.backend(title))
+            case "APIService"?: backends.append(.backend(name))
             default: break
             }
         }
     }
 
-    static func remedy(for name: String, in state: ClusterState) -> String {
-        "to discard the edits: slipway update cluster \(state.name) --reset-addon \(name) --yes"
+    static func remedy(for name: String, in state: ClusterState) -> Advice {
+        "to discard the edits: \(slipway: "update cluster \(state.name) --reset-addon \(name) --yes")"
     }
 
     /// Returns the root problems with those of this add-on under one that names the edits. A failure that another problem explains, such as
@@ -44,7 +44,7 @@ struct EditedAddon {
         }
         let objects = edits.map { "\($0.title) in \($0.summary)" }.joined(separator: "; ")
         let root = ValidationReport.RootProblem(
-            condition: "addons", address: "\(Address(.addon, name))", cause: TerminalText.clean("it fails, and was edited: \(objects)"),
+            condition: .addons, address: Address(.addon, name), cause: TerminalText.clean("it fails, and was edited: \(objects)"),
             remedy: Self.remedy(for: name, in: state), consequences: consequences)
         var others = roots.filter { !explains($0) }
         others.insert(root, at: first)
@@ -53,8 +53,9 @@ struct EditedAddon {
 
     private func explains(_ root: ValidationReport.RootProblem) -> Bool {
         // An update repairs deleted objects, and keeps the edits.
-        guard !root.remedy.hasSuffix("slipway update cluster \(state.name) --yes") else { return false }
-        return root.address == "\(Address(.addon, name))" || podPrefixes.contains { root.address.hasPrefix($0) }
-            || root.condition == "extensions" && mentions.contains { root.cause.contains($0) }
+        guard root.remedy.commands.last?.runs(slipway: "update cluster \(state.name) --yes") != true else { return false }
+        return root.address == Address(.addon, name)
+            || root.address.kind == .pod && podPrefixes.contains(where: root.address.name.hasPrefix)
+            || root.kind.map(backends.contains) == true
     }
 }

@@ -5,9 +5,9 @@ import ClusterModel
 enum EtcdSpace {
     /// - Parameter leader: The machine with the etcd leader, which runs the command for all members.
     /// - Returns: Nil for any other etcd error.
-    static func remedy(_ error: String, _ state: ClusterState, _ leader: String) -> String? {
+    static func remedy(_ error: String, _ state: ClusterState, _ leader: String) -> Advice? {
         guard error.contains("NOSPACE") || error.contains(ObservationScript.etcdNearlyFullPrefix) else { return nil }
-        let command = "slipway ssh \(state.name) \(leader) -- \(Etcdctl.defragmentScript)"
+        let command: Advice = "\(slipway: "ssh \(state.name) \(leader) -- \(Etcdctl.defragmentScript)")"
         // Deleted objects take up space until a defragmentation. Each backup takes care of that as long as etcd isn't full.
         return error.contains("NOSPACE")
             ? "run this command; if etcd soon fills up again, delete unneeded objects and rerun it: \(command)"

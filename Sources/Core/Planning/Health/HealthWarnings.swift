@@ -39,12 +39,12 @@ public struct HealthWarnings: Sendable {
         ].flatMap(\.self)
     }
 
-    private func warning(_ name: String, _ cause: String, _ remedy: String) -> Warning {
-        Warning(name: name, address: "\(Address(.cluster, state.name))", cause: TerminalText.clean(cause), remedy: remedy)
+    private func warning(_ name: Warning.Name, _ cause: String, _ remedy: Advice) -> Warning {
+        Warning(name: name, address: Address(.cluster, state.name), cause: TerminalText.clean(cause), remedy: remedy)
     }
 
     private var unfinished: [Warning] {
-        history.unfinished.compactMap(\.warning).map { warning("unfinished", $0.cause, $0.remedy) }
+        history.unfinished.compactMap(\.warning).map { warning(.unfinished, $0.cause, $0.remedy) }
     }
 
     private var reboots: [Warning] {
@@ -53,10 +53,10 @@ public struct HealthWarnings: Sendable {
         let listed = TerminalText.listed(names, atMost: 3)
         return [
             warning(
-                "reboot", "\(listed) \(names.count == 1 ? "needs" : "need") a reboot to finish an update",
+                .reboot, "\(listed) \(names.count == 1 ? "needs" : "need") a reboot to finish an update",
                 !state.desired.spec.cloud.provider.traits.canPatchMachines
-                    ? "restart the cluster: slipway stop cluster \(state.name) --yes; then: slipway start cluster \(state.name) --yes"
-                    : "preview it: slipway patch cluster \(state.name)")
+                    ? "restart the cluster: \(slipway: "stop cluster \(state.name) --yes"); then: \(slipway: "start cluster \(state.name) --yes")"
+                    : "preview it: \(slipway: "patch cluster \(state.name)")")
         ]
     }
 
@@ -71,15 +71,15 @@ public struct HealthWarnings: Sendable {
             let pool = spec.pools.first { $0.name == name }
             guard pool != nil || name == MachineRole.controlPlanePool else {
                 return warning(
-                    "pending-roll", "pool \(name) isn't in the spec, but still has \(TerminalText.counted(members.count, "machine"))",
-                    "preview the change: slipway reconcile cluster \(state.name)")
+                    .pendingRoll, "pool \(name) isn't in the spec, but still has \(TerminalText.counted(members.count, "machine"))",
+                    "preview the change: \(slipway: "reconcile cluster \(state.name)")")
             }
             let reasons = members.compactMap { rollReasons[$0.name] }
             guard let reason = reasons.first else { return nil }
             return warning(
-                "pending-roll",
+                .pendingRoll,
                 "\(pool == nil ? "the control plane" : "pool \(name)") has \(TerminalText.counted(reasons.count, "outdated machine")) (\(reason))",
-                "preview the change: slipway rolling-update cluster \(state.name)")
+                "preview the change: \(slipway: "rolling-update cluster \(state.name)")")
         }
     }
 
@@ -99,10 +99,10 @@ public struct HealthWarnings: Sendable {
                 "the PodDisruptionBudget \(budget.namespace)/\(budget.name) allows no eviction, so the next rolling update will stop at \(node)"
             guard let unready = covered.first(where: { !$0.isReady && !$0.isEnding }) else {
                 let command: ShellCommand = "\(state.kubectl) describe pdb --namespace \(budget.namespace) \(budget.name)"
-                return warning("budget", cause, "add a replica or relax the budget: \(command)")
+                return warning(.budget, cause, "add a replica or relax the budget: \(command)")
             }
             let command: ShellCommand = "\(state.kubectl) describe pod --namespace \(unready.namespace) \(unready.name)"
-            return warning("budget", cause, "one of its pods isn't ready; see why: \(command)")
+            return warning(.budget, cause, "one of its pods isn't ready; see why: \(command)")
         }
     }
 
@@ -110,7 +110,7 @@ public struct HealthWarnings: Sendable {
         func pending(_ title: String, _ kind: String, _ path: String) -> Warning {
             let parts = path.split(separator: "/").map(String.init)
             return warning(
-                "pending", "the \(title) \(path) is pending", "see why: \(state.kubectl) describe \(kind) --namespace \(parts.shellWords)")
+                .pending, "the \(title) \(path) is pending", "see why: \(state.kubectl) describe \(kind) --namespace \(parts.shellWords)")
         }
         let services = (probes.api?.loadBalancers ?? []).filter { $0["status"]?["loadBalancer"]?["ingress"]?.elements.isEmpty != false }
         return (probes.api?.pendingClaims ?? []).map { pending("volume claim", "pvc", $0) }
@@ -123,10 +123,10 @@ public struct HealthWarnings: Sendable {
         (probes.api?.strandedVolumes ?? []).map { volume in
             let cause = "no node can mount the volume of claim \(volume.namespace)/\(volume.claim), so its pod can't start"
             let affinity = "to see the volume's node affinity: \(state.kubectl) describe pv"
-            guard volume.isOfMachine else { return warning("stranded-volume", cause, "add a machine in the volume's zone; \(affinity)") }
+            guard volume.isOfMachine else { return warning(.strandedVolume, cause, "add a machine in the volume's zone; \(affinity)") }
             let follows = volume.followsHost == true && desired.spec.cloud.provider.traits.usesExistingHosts
             let rejoin = follows ? "list its host in the spec again and update the cluster; " : ""
-            return warning("stranded-volume", cause, "\(rejoin)if its machine is gone for good, give the pod a new claim; \(affinity)")
+            return warning(.strandedVolume, cause, "\(rejoin)if its machine is gone for good, give the pod a new claim; \(affinity)")
         }
     }
 
@@ -136,7 +136,7 @@ public struct HealthWarnings: Sendable {
         let pod = first.split(separator: "/").map(String.init)
         return [
             warning(
-                "pod-role", "these pods were created without the IAM role that their service account names: \(listed)",
+                .podRole, "these pods were created without the IAM role that their service account names: \(listed)",
                 "only new pods get a role, so restart their workloads; to see a pod's workload: "
                     + "\(state.kubectl) describe pod --namespace \(pod.shellWords)")
         ]
@@ -146,7 +146,7 @@ public struct HealthWarnings: Sendable {
         (observation.cluster.editedObjects ?? [:]).sorted { $0.key < $1.key }.flatMap { addon, objects in
             objects.map { object in
                 warning(
-                    "edited", "the \(object.title) was edited, and differs from the add-on \(addon) in \(object.summary)",
+                    .edited, "the \(object.title) was edited, and differs from the add-on \(addon) in \(object.summary)",
                     EditedAddon.remedy(for: addon, in: state))
             }
         }
@@ -156,8 +156,8 @@ public struct HealthWarnings: Sendable {
         guard let placement = observation.cluster.dnsPlacement, placement.canSpread, let node = placement.sharedNode else { return [] }
         return [
             warning(
-                "dns-spread", "all DNS pods run on \(node), so losing it would interrupt DNS",
-                "move one to another node: slipway update cluster \(state.name) --yes")
+                .dnsSpread, "all DNS pods run on \(node), so losing it would interrupt DNS",
+                "move one to another node: \(slipway: "update cluster \(state.name) --yes")")
         ]
     }
 
@@ -165,7 +165,7 @@ public struct HealthWarnings: Sendable {
         guard let refusal = probes.api?.podRefusal, !ProbeRules.isOutage(refusal), refusal.contains("denied") else { return [] }
         return [
             warning(
-                "admission", "a policy refused a test pod in the namespace default: \(refusal)",
+                .admission, "a policy refused a test pod in the namespace default: \(refusal)",
                 "if your own pods are refused too, check: \(state.kubectl) get \(ProbeRules.policyKinds(behind: refusal))")
         ]
     }
@@ -176,8 +176,8 @@ public struct HealthWarnings: Sendable {
         if let backups = desired.spec.backups, let endpoint = backups.endpoint, backups.storedLogin == nil {
             return [
                 warning(
-                    "backup", "no snapshot can reach \(endpoint), because there is no access key for it",
-                    "store one: slipway login backups \(state.name) --access-key-id ID --yes")
+                    .backup, "no snapshot can reach \(endpoint), because there is no access key for it",
+                    "store one: \(slipway: "login backups \(state.name) --access-key-id ID --yes")")
             ]
         }
         // The marker also exists during an upload. One that stays for long fails the condition `etcd`.
@@ -186,19 +186,21 @@ public struct HealthWarnings: Sendable {
         {
             return [
                 warning(
-                    "backup", "the last snapshot of \(machine) hasn't reached \(store)",
-                    "see why: slipway ssh \(state.name) \(machine) -- journalctl -u slipway-etcd-backup -n 20")
+                    .backup, "the last snapshot of \(machine) hasn't reached \(store)",
+                    "see why: \(slipway: "ssh \(state.name) \(machine) -- journalctl -u slipway-etcd-backup -n 20")")
             ]
         }
         guard desired.spec.backups?.store == nil, let last = history.lastBackup else { return [] }
         let days = Int(now.timeIntervalSince(last) / 86_400)
         guard days >= Self.backupMaximumDays else { return [] }
-        return [warning("backup", "the newest backup in the store is \(days) days old", "take one: slipway backup cluster \(state.name)")]
+        return [
+            warning(.backup, "the newest backup in the store is \(days) days old", "take one: \(slipway: "backup cluster \(state.name)")")
+        ]
     }
 
     private var evenControlPlane: [Warning] {
         guard let risk = EvenControlPlane.risk(of: desired) else { return [] }
-        return [warning("even-control-plane", risk.cause, "\(risk.remedy): slipway edit cluster \(state.name)")]
+        return [warning(.evenControlPlane, risk.cause, "\(risk.remedy): \(slipway: "edit cluster \(state.name)")")]
     }
 
     private var zones: [Warning] {
@@ -206,8 +208,8 @@ public struct HealthWarnings: Sendable {
         guard zones.count == 1, let zone = zones.first else { return [] }
         return [
             warning(
-                "single-zone", "the whole control plane is in zone \(zone), so the API won't survive its loss",
-                "for production, give the control plane three machines in three zones: slipway edit cluster \(state.name)")
+                .singleZone, "the whole control plane is in zone \(zone), so the API won't survive its loss",
+                "for production, give the control plane three machines in three zones: \(slipway: "edit cluster \(state.name)")")
         ]
     }
 
@@ -218,10 +220,10 @@ public struct HealthWarnings: Sendable {
         let canUpgrade = SupportedVersions.known.contains { $0.minor == release.minor + 1 }
         return [
             warning(
-                "release", "Kubernetes \(release.title) has had no fixes since \(release.supportedUntil)",
+                .release, "Kubernetes \(release.title) has had no fixes since \(release.supportedUntil)",
                 canUpgrade
-                    ? "preview the upgrade: slipway upgrade cluster \(state.name)"
-                    : "create a cluster with a newer one: slipway get versions")
+                    ? "preview the upgrade: \(slipway: "upgrade cluster \(state.name)")"
+                    : "create a cluster with a newer one: \(slipway: "get versions")")
         ]
     }
 
@@ -231,7 +233,7 @@ public struct HealthWarnings: Sendable {
         guard difference > ProbeRules.clockTolerance else { return [] }
         return [
             warning(
-                "clock", "this machine's clock and the control plane's differ by \(ProbeRules.rounded(difference))",
+                .clock, "this machine's clock and the control plane's differ by \(ProbeRules.rounded(difference))",
                 "on the one that is wrong, run: timedatectl set-ntp true")
         ]
     }

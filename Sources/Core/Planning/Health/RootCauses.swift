@@ -8,7 +8,7 @@ extension ValidationReport {
         for (index, condition) in conditions.enumerated() { report.conditions[index].problems = condition.problems.map(causes.usable) }
         report.rootProblems = causes.roots
         // A running command is a likelier cause than an edit.
-        guard !isHealthy, !warnings.contains(where: { $0.name == "running" }) else { return report }
+        guard !isHealthy, !warnings.contains(where: { $0.name == .running }) else { return report }
         for addon in EditedAddon.all(in: observation, state: state) { report.rootProblems = addon.explaining(report.rootProblems) }
         return report
     }
@@ -17,14 +17,17 @@ extension ValidationReport {
 /// Decides which problem explains which. It works from addresses and the observation, so a new check needs no rule of its own. A problem
 /// that no rule explains stays a root. Problems are identified by their position in the report.
 struct RootCauses {
+    private typealias Name = ValidationReport.Condition.Name
+
     private struct Finding {
-        let condition: String
+        let condition: Name
         let problem: ValidationReport.Problem
-        let address: Address?
+
+        var address: Address { problem.address }
     }
 
     /// Conditions that mostly fail because of something else, even if no rule can tell what.
-    private static let symptoms: Set = ["system-pods", "addons", "autoscaler", "keeper", "warnings"]
+    private static let symptoms: Set<Name> = [.systemPods, .addons, .autoscaler, .keeper, .warnings]
 
     private let state: ClusterState
     private let observation: Observation
@@ -33,9 +36,9 @@ struct RootCauses {
     private let withoutEtcd: Set<String>
     private let pods: [String: PodObservation]
     /// The first problem at each address, the first for each pair of condition and address, and the first for each address and cause.
-    private var byAddress: [String: Int] = [:]
-    private var byCondition: [[String]: Int] = [:]
-    private var byCause: [[String]: Int] = [:]
+    private var byAddress: [Address: Int] = [:]
+    private var byCondition: [Name: [Address: Int]] = [:]
+    private var byCause: [Address: [String: Int]] = [:]
     /// The fault that best explains an API that isn't ready.
     private var apiFault: Int?
     /// The fault of a node that is down, for each namespace with pods on it.
@@ -49,17 +52,17 @@ struct RootCauses {
         self.state = state
         self.observation = observation
         findings = conditions.flatMap { condition in
-            condition.problems.map { Finding(condition: condition.name, problem: $0, address: Address(text: $0.address)) }
+            condition.problems.map { Finding(condition: condition.name, problem: $0) }
         }
         readyNodes = observation.machines(where: \.isNodeReady)
         withoutEtcd = observation.machines(where: \.lacksEtcd)
         let allPods = findings.isEmpty ? [] : observation.cluster.workload?.pods ?? []
         pods = Dictionary(allPods.map { ($0.title, $0) }, uniquingKeysWith: { first, _ in first })
         for (index, finding) in findings.enumerated().reversed() {
-            byAddress[finding.problem.address] = index
-            byCondition[[finding.condition, finding.problem.address]] = index
-            byCause[[finding.problem.address, finding.problem.cause]] = index
-            if finding.problem.kind == .podStarts, let node = finding.address?.name { startFaults[node] = index }
+            byAddress[finding.address] = index
+            byCondition[finding.condition, default: [:]][finding.address] = index
+            byCause[finding.address, default: [:]][finding.problem.cause] = index
+            if finding.problem.kind == .podStarts { startFaults[finding.address.name] = index }
         }
         apiFault = controlPlaneFault
         schedulingFault = findings.firstIndex { [.scheduling, .controller(.scheduler)].contains($0.problem.kind) }
@@ -79,11 +82,11 @@ struct RootCauses {
         let apiRoot = apiFault.map(root)
         let ranks = members.map { index, group -> (rank: Int, index: Int) in
             let condition = findings[index].condition
-            if condition == "store" { return (0, index) }
+            if condition == .store { return (0, index) }
             // Expired authorities must be replaced before any certificate can be renewed.
-            if index == apiRoot || apiRoot != nil && findings[index].address?.kind == .secrets { return (1, index) }
+            if index == apiRoot || apiRoot != nil && findings[index].address.kind == .secrets { return (1, index) }
             // Any other remedy for an unfinished change has to wait for this one.
-            if condition == "applications" { return (1, index) }
+            if condition == .applications { return (1, index) }
             return (Self.symptoms.contains(condition) ? 4 : group.count > 1 ? 2 : 3, index)
         }
         var order = ranks.sorted { $0 < $1 }.map(\.index)
@@ -99,15 +102,13 @@ struct RootCauses {
             }
             return ValidationReport.RootProblem(
                 condition: findings[index].condition, address: problem.address, cause: problem.cause, remedy: problem.remedy,
-                consequences: consequences)
+                consequences: consequences, kind: problem.kind, quotation: problem.quotation)
         }
     }
 
     /// Returns the problem with the machine's own remedy, if its remedy would log in to a machine that is dead.
     func usable(_ problem: ValidationReport.Problem) -> ValidationReport.Problem {
-        let words = problem.remedy.split(separator: " ")
-        let targets = zip(words, words.dropFirst(2)).filter { $0.0 == "ssh" }.map { String($0.1) }
-        guard let fault = targets.lazy.compactMap(death).first else { return problem }
+        guard let fault = problem.remedy.logins.compactMap({ death(of: $0.machine) }).first else { return problem }
         var problem = problem
         problem.remedy = "first repair \(findings[fault].problem.address): \(findings[fault].problem.remedy)"
         return problem
@@ -128,18 +129,19 @@ struct RootCauses {
     /// Returns the problem that explains this one. That is the problem itself, or nil, for a root.
     private func parent(of index: Int) -> Int? {
         let finding = findings[index]
-        if let first = byCause[[finding.problem.address, finding.problem.cause]], first != index { return first }
-        guard let address = finding.address, address.kind != .secrets, !["store", "warnings"].contains(finding.condition) else {
+        if let first = byCause[finding.address]?[finding.problem.cause], first != index { return first }
+        let address = finding.address
+        guard address.kind != .secrets, ![.store, .warnings].contains(finding.condition) else {
             return nil
         }
-        if ["keeper", "autoscaler"].contains(finding.condition) {
+        if [.keeper, .autoscaler].contains(finding.condition) {
             return state.desired.spec.keeper == nil ? nil : totalOutage ?? apiFault
         }
         if let totalOutage { return totalOutage }
         switch address.kind {
         case .pod: return cause(ofPod: address.name)
         case .host, .service, .etcd, .node, .route:
-            guard let machine = state.machines[String(address.name.prefix { $0 != "/" })] else { break }
+            guard let machine = state.machines[address.machine] else { break }
             return cause(of: index, at: address, on: machine)
         default: break
         }
@@ -150,23 +152,23 @@ struct RootCauses {
         let (name, finding) = (machine.name, findings[index])
         guard finding.problem.kind != .cordonedNode else { return nil }
         if let death = death(of: name) {
-            if death == index { return state.bastion(to: machine).flatMap { self.death(of: $0.name) } ?? find("logins", cluster) }
+            if death == index { return state.bastion(to: machine).flatMap { self.death(of: $0.name) } ?? find(.logins, cluster) }
             // A machine that only refuses logins still has a working node and route.
             return [.node, .route].contains(address.kind) && isUp(name) ? nil : death
         }
         switch address.kind {
         case .service:
-            if let first = byAddress[finding.problem.address], first != index { return first }
-            let unit = address.name.split(separator: "/").last.flatMap { NodeService(rawValue: String($0)) }
-            return unit.flatMap { dependencyFault(of: $0, on: name) } ?? damage(on: name) ?? (finding.condition == "api" ? apiFault : nil)
+            if let first = byAddress[finding.address], first != index { return first }
+            let unit = address.unit.flatMap(NodeService.init(rawValue:))
+            return unit.flatMap { dependencyFault(of: $0, on: name) } ?? damage(on: name) ?? (finding.condition == .api ? apiFault : nil)
         case .etcd: return stoppedEtcd(on: name) ?? isolatedEtcd(on: name) ?? apiFault
         // The first problem of a node that is down says so. Later ones, such as a full disk, may be the reason.
-        case .node where finding.condition == "nodes" && finding.problem.kind != .podStarts:
-            return find("nodes", address) == index ? outage(of: name) : nil
+        case .node where finding.condition == .nodes && finding.problem.kind != .podStarts:
+            return find(.nodes, address) == index ? outage(of: name) : nil
         case .node:
             let service = fault(of: .kubelet, on: name) ?? dependencyFault(of: .kubelet, on: name)
             // A control plane machine's kubelet has its own API server authorize each request, and its kube-proxy watches that server.
-            let path = finding.condition == "traffic" ? networkFault ?? fault(of: .apiserver, on: name) : nil
+            let path = finding.condition == .traffic ? networkFault ?? fault(of: .apiserver, on: name) : nil
             return outage(of: name) ?? service ?? damage(on: name) ?? path
         default: return nil
         }
@@ -175,43 +177,44 @@ struct RootCauses {
     private func cause(ofPod title: String) -> Int? {
         guard let pod = pods[title] else { return nil }
         guard let node = pod.node else { return (pod.isStalled ? schedulingFault : nil) ?? workerFault }
-        let start = pod.phase == "Pending" ? damage(on: node) ?? find("capacity", Address(.host, node)) ?? startFaults[node] : nil
-        if let fault = outage(of: node) ?? start ?? find("traffic", Address(.node, node)) { return fault }
+        let start = pod.phase == "Pending" ? damage(on: node) ?? find(.capacity, Address(.host, node)) ?? startFaults[node] : nil
+        if let fault = outage(of: node) ?? start ?? find(.traffic, Address(.node, node)) { return fault }
         // A pod that is still starting, without an error, probably replaces one on a node that is down.
         return pod.phase == "Pending" && pod.waiting == nil ? workerFault : nil
     }
 
     private func cause(ofClusterWide finding: Finding) -> Int? {
         switch finding.condition {
-        case "network", "machines", "certificates": return nil
-        case "logins": return networkFault
+        case .network, .machines, .certificates: return nil
+        case .logins: return networkFault
         default: break
         }
         // Nothing explains a node that belongs to no machine.
-        guard finding.address?.kind != .node else { return nil }
+        guard finding.address.kind != .node else { return nil }
         if let apiFault { return apiFault }
-        if finding.condition == "api" { return networkFault }
-        let (cause, words) = (finding.problem.cause, finding.problem.remedy.split(separator: " "))
+        if finding.condition == .api { return networkFault }
         if case .controller(let unit) = finding.problem.kind {
             return state.machines.controlPlane.compactMap { death(of: $0.name) ?? fault(of: unit, on: $0.name) }.min()
         }
         // The cluster's DNS is queried through a login.
-        let refusing = observation.hosts.filter { if case .unreachable(let reason) = $0.value { cause.hasSuffix(reason) } else { false } }
+        let errors = finding.problem.kind == .lookup ? observation.cluster.names?.details ?? [] : []
+        let refusing = observation.hosts.filter {
+            if case .unreachable(let failure) = $0.value { errors.contains(failure.text) } else { false }
+        }
         // An add-on or webhook whose remedy is to look at a namespace may have had its pods on a node that is down.
-        let namespace = zip(words, words.dropFirst()).first { $0.0 == "--namespace" }.map { String($0.1) }
-        return refusing.keys.compactMap(death).min() ?? namespace.flatMap { namespaceFaults[$0] }
+        return refusing.keys.compactMap(death).min() ?? finding.problem.remedy.namespace.flatMap { namespaceFaults[$0] }
     }
 
     // MARK: Faults
 
     private var cluster: Address { Address(.cluster, state.name) }
 
-    private var networkFault: Int? { find("network", Address(.network, state.name)) }
+    private var networkFault: Int? { find(.network, Address(.network, state.name)) }
 
-    private func find(_ condition: String, _ address: Address) -> Int? { byCondition[[condition, "\(address)"]] }
+    private func find(_ condition: Name, _ address: Address) -> Int? { byCondition[condition]?[address] }
 
     private func fault(of unit: NodeService, on machine: String) -> Int? {
-        byAddress["\(Address(.service, "\(machine)/\(unit.rawValue)"))"]
+        byAddress[Address(.service, "\(machine)/\(unit.rawValue)")]
     }
 
     private func isHeldKeeper(_ index: Int) -> Bool { findings[index].problem.kind == .heldKeeper }
@@ -219,36 +222,36 @@ struct RootCauses {
     /// The network being down, or all machines being stopped.
     private var totalOutage: Int? {
         guard observation.cloud.network?.isUp == true else { return networkFault }
-        return find("machines", cluster).flatMap { findings[$0].problem.kind == .stoppedCluster ? $0 : nil }
+        return find(.machines, cluster).flatMap { findings[$0].problem.kind == .stoppedCluster ? $0 : nil }
     }
 
     /// Returns the problem that says that a machine is gone, stopped or unreachable.
     private func death(of machine: String) -> Int? {
-        find("machines", Address(.machine, machine)) ?? find("logins", Address(.host, machine))
+        find(.machines, Address(.machine, machine)) ?? find(.logins, Address(.host, machine))
     }
 
     /// Kubernetes calls a node ready for a while after its machine has stopped.
-    private func isUp(_ machine: String) -> Bool { readyNodes.contains(machine) && find("machines", Address(.machine, machine)) == nil }
+    private func isUp(_ machine: String) -> Bool { readyNodes.contains(machine) && find(.machines, Address(.machine, machine)) == nil }
 
     private func expiry(on machine: String) -> Int? {
         guard let facts = observation.hosts[machine]?.facts, let end = facts.certificatesUntil, let now = facts.time, end <= now else {
             return nil
         }
-        return find("certificates", Address(.host, machine))
+        return find(.certificates, Address(.host, machine))
     }
 
     /// Returns the problem that says that something installed on a machine is broken. A pending change of the spec breaks nothing.
     private func damage(on machine: String) -> Int? {
-        find("content", Address(.host, machine)).flatMap { findings[$0].problem.kind == .outdatedContent ? nil : $0 }
+        find(.content, Address(.host, machine)).flatMap { findings[$0].problem.kind == .outdatedContent ? nil : $0 }
             ?? expiry(on: machine)
     }
 
-    private func stoppedEtcd(on machine: String) -> Int? { withoutEtcd.contains(machine) ? find("etcd", Address(.etcd, machine)) : nil }
+    private func stoppedEtcd(on machine: String) -> Int? { withoutEtcd.contains(machine) ? find(.etcd, Address(.etcd, machine)) : nil }
 
     /// Returns the problem of a member that runs, but has lost touch with a quorum that still works.
     private func isolatedEtcd(on machine: String) -> Int? {
         guard observation.cluster.api.status == .ready, observation.hosts[machine]?.facts?.etcd?.leader == nil else { return nil }
-        return find("etcd", Address(.etcd, machine))
+        return find(.etcd, Address(.etcd, machine))
     }
 
     private func dependencyFault(of unit: NodeService, on machine: String) -> Int? {
@@ -264,7 +267,7 @@ struct RootCauses {
     private func outage(of machine: String) -> Int? {
         guard !isUp(machine) else { return nil }
         return death(of: machine) ?? fault(of: .kubelet, on: machine) ?? dependencyFault(of: .kubelet, on: machine) ?? damage(on: machine)
-            ?? fault(of: .apiserver, on: machine) ?? stoppedEtcd(on: machine) ?? find("nodes", Address(.node, machine))
+            ?? fault(of: .apiserver, on: machine) ?? stoppedEtcd(on: machine) ?? find(.nodes, Address(.node, machine))
     }
 
     private var controlPlaneFault: Int? {
@@ -272,11 +275,11 @@ struct RootCauses {
         let machines = state.machines.controlPlane.map(\.name)
         func first(_ fault: (String) -> Int?) -> Int? { machines.compactMap(fault).min() }
         let hasLeader = machines.contains { observation.hosts[$0]?.facts?.etcd?.leader != nil }
-        let quorum: Int? = hasLeader ? nil : find("etcd", Address(.etcd, state.name)) ?? first { find("etcd", Address(.etcd, $0)) }
+        let quorum: Int? = hasLeader ? nil : find(.etcd, Address(.etcd, state.name)) ?? first { find(.etcd, Address(.etcd, $0)) }
         let candidates: [Int?] = [
             first(death), first(expiry), first(stoppedEtcd), quorum,
-            first { find("services", Address(.service, "\($0)/\(NodeService.apiserver.rawValue)")) },
-            first { fault(of: .apiAddress, on: $0) }, networkFault, find("api", cluster),
+            first { find(.services, Address(.service, "\($0)/\(NodeService.apiserver.rawValue)")) },
+            first { fault(of: .apiAddress, on: $0) }, networkFault, find(.api, cluster),
         ]
         return candidates.lazy.compactMap(\.self).first
     }

@@ -6,7 +6,7 @@ public struct UnfinishedWork: Sendable {
         /// For example `an upgrade`.
         public var title: String
         /// Nil if a health check has its own finding about the machines concerned.
-        var warning: (cause: String, remedy: String)?
+        var warning: (cause: String, remedy: Advice)?
     }
 
     private let state: ClusterState
@@ -21,11 +21,11 @@ public struct UnfinishedWork: Sendable {
 
     public var items: [Item] {
         var items: [Item] = []
-        func add(_ title: String, cause: String? = nil, _ command: String, lead: String = "finish it") {
+        func add(_ title: String, cause: String? = nil, _ command: Advice, lead: String = "finish it") {
             items.append(Item(title: title, warning: (cause ?? "\(title) didn't finish", "\(lead): \(command)")))
         }
         if state.deleting { add("a delete", command("delete")) }
-        if let store = state.movingTo { add("a move of the state", "slipway state move \(state.name) \(command: "--to \(store)")") }
+        if let store = state.movingTo { add("a move of the state", "\(slipway: "state move \(state.name) --to \(store)")") }
         if state.restoring != nil { add("a restore", command("restore")) }
         if isRotating { add("a rotation of keys", cause: "a rotation didn't finish, so the old keys are still valid", command("rotate")) }
         if !state.etcd.isInitialised { items.append(Item(title: "a create")) }
@@ -43,13 +43,13 @@ public struct UnfinishedWork: Sendable {
         return items
     }
 
-    private func command(_ verb: String, _ options: [String] = []) -> String {
-        (["slipway", verb, "cluster", state.name] + options + ["--yes"]).shellWords
+    private func command(_ verb: String, _ options: [String] = []) -> Advice {
+        "\(slipway: "\(verb) cluster \(state.name) \(words: options) --yes")"
     }
 
     /// Returns the command that finishes an interrupted replacement of machines, or nil if there is none or its options are unknown.
     /// - Parameter unfinished: The verb of the last run, if it was killed or interrupted.
-    public func commandFinishingRoll(after unfinished: String?) -> String? {
+    public func commandFinishingRoll(after unfinished: String?) -> Advice? {
         if isRotating, state.rolling != nil { return command("rotate") }
         switch unfinished {
         case "reconcile": return command("reconcile")

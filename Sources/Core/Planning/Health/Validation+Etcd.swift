@@ -40,7 +40,7 @@ extension Validation.View {
         }
         if problems.isEmpty { problems = backups() }
         return condition(
-            "etcd",
+            .etcd,
             controlPlane.count == 1 ? "the only member is healthy" : "\(controlPlane.count) members are healthy under one leader",
             problems)
     }
@@ -55,7 +55,7 @@ extension Validation.View {
         func problem(_ cause: String, on machine: String) -> ValidationReport.Problem {
             self.problem(
                 Address(.etcd, state.name), cause,
-                "check the log: slipway ssh \(state.name) \(machine) -- journalctl -u slipway-etcd-backup -n 20")
+                "check the log: \(slipway: "ssh \(state.name) \(machine) -- journalctl -u slipway-etcd-backup -n 20")")
         }
         if let (name, age) = ages.min(by: { $0.1 < $1.1 }), age > late {
             return [problem("the last snapshot of its data is \(age) old, and there should be one every \(backups.every)", on: name)]
@@ -68,7 +68,7 @@ extension Validation.View {
     }
 
     /// An update finishes or withdraws a join that it began, but never touches a member that someone else added.
-    private func foreignRemedy(_ member: String) -> String {
+    private func foreignRemedy(_ member: String) -> Advice {
         member.isEmpty ? update : "if it isn't needed, take it out with etcdctl on a control plane machine"
     }
 

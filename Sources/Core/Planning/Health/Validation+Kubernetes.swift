@@ -20,11 +20,11 @@ extension Validation.View {
             guard own.status != .ready else { continue }
             problems.append(problem(address, describe(own, of: "its own API server"), repair(.apiserver, on: controlPlaneNode.name)))
         }
-        return condition("api", "the API is ready, also on every control plane node", problems)
+        return condition(.api, "the API is ready, also on every control plane node", problems)
     }
 
     /// The remedy for an API that isn't ready at the cluster's address. It starts from the lowest layer that is known to be broken.
-    private var apiRemedy: String {
+    private var apiRemedy: Advice {
         guard state.etcd.isInitialised, network().passed, let first = controlPlane.first else { return update }
         for service in [NodeService.etcd, .apiserver, .apiAddress] {
             guard let broken = controlPlane.first(where: { observation.hosts[$0.name]?.facts?.services[service] != "active" }) else {
@@ -49,7 +49,7 @@ extension Validation.View {
     func nodes() -> ValidationReport.Condition {
         guard observation.cluster.api.status == .ready || !observation.cluster.nodes.isEmpty else {
             return condition(
-                "nodes", "",
+                .nodes, "",
                 [
                     problem(
                         Address(.cluster, state.name), "the nodes cannot be read while the API is not ready", "fix the API server first"
@@ -72,7 +72,7 @@ extension Validation.View {
             let used = observation.hosts[entry.name]?.facts?.diskUsed
             if let shortage = DiskSpace.shortage(used, on: desired.spec.cloud.provider) {
                 problems.append(
-                    problem(address, shortage, "see what fills it: slipway ssh \(state.name) \(entry.name) -- du -hd 3 /var"))
+                    problem(address, shortage, "see what fills it: \(slipway: "ssh \(state.name) \(entry.name) -- du -hd 3 /var")"))
             }
         }
         let known = Set(entries.compactMap(\.providerID))
@@ -83,11 +83,11 @@ extension Validation.View {
                     Address(.node, node.name), "no machine of this cluster has its providerID (\(node.providerID ?? "none"))",
                     stale.contains(node.name) ? update : "if it is not needed: \(state.kubectl) delete node \(node.name)"))
         }
-        return condition("nodes", "\(nodeEntries.count) of \(nodeEntries.count) nodes are ready and admitted", problems)
+        return condition(.nodes, "\(nodeEntries.count) of \(nodeEntries.count) nodes are ready and admitted", problems)
     }
 
     /// Kubelet registers only when it starts. An update restarts it if its Node is missing, and admits the node again.
-    private func joinRemedy(_ entry: MachineEntry) -> String {
+    private func joinRemedy(_ entry: MachineEntry) -> Advice {
         let isRunning = observation.hosts[entry.name]?.facts?.services[.kubelet] == "active"
         return isRunning && !entry.hasNeverServed ? update : repair(.kubelet, on: entry.name)
     }
@@ -104,7 +104,7 @@ extension Validation.View {
         // Other conditions are informational, and newer releases add more of them.
         let faults: Set = ["MemoryPressure", "DiskPressure", "PIDPressure", "NetworkUnavailable"]
         for condition in node.conditions where faults.contains(condition.type) && condition.status == "True" {
-            let remedy = "see what runs there, and its events: \(state.kubectl) describe node \(node.name)"
+            let remedy: Advice = "see what runs there, and its events: \(state.kubectl) describe node \(node.name)"
             problems.append(problem(address, "\(condition.type): \(condition.message)", remedy))
         }
         var wanted = content.node(entry.design)
@@ -122,7 +122,7 @@ extension Validation.View {
         }
         if let version = entry.version ?? desired.spec.kubernetesVersion, node.kubeletVersion != version.tag {
             let isInstalled = observation.hosts[entry.name]?.facts?.binaries == version
-            let remedy = isInstalled ? "restart it: \(ssh(entry.name, "systemctl restart kubelet"))" : update
+            let remedy: Advice = isInstalled ? "restart it: \(ssh(entry.name, "systemctl restart kubelet"))" : update
             problems.append(problem(address, "its kubelet is \(node.kubeletVersion) and should be \(version.tag)", remedy))
         }
         return problems
@@ -131,7 +131,7 @@ extension Validation.View {
     func systemPods() -> ValidationReport.Condition {
         guard let workload = observation.cluster.workload else {
             return condition(
-                "system-pods", "",
+                .systemPods, "",
                 [
                     problem(
                         Address(.cluster, state.name), "the pods cannot be read while the API is not ready", "fix the API server first")
@@ -144,15 +144,15 @@ extension Validation.View {
                 pod.node == nil
                     ? "the pod has no node yet\(pod.details?.unschedulable.map { ": \($0)" } ?? "")"
                     : "the pod is \(pod.phase) and not ready\(pod.waiting.map { ": \($0)" } ?? "")",
-                "\(state.kubectl) describe pod --namespace \(pod.namespace) \(pod.name)")
+                "\(command: "\(state.kubectl) describe pod --namespace \(pod.namespace) \(pod.name)")")
         }
-        return condition("system-pods", "critical pods and those of \(Validation.systemNamespace) are ready", problems)
+        return condition(.systemPods, "critical pods and those of \(Validation.systemNamespace) are ready", problems)
     }
 
     func addons() -> ValidationReport.Condition {
         if observation.cluster.addons == nil, observation.cluster.api.status != .ready {
             let cause = "the add-ons cannot be read while the API is not ready"
-            return condition("addons", "", [problem(Address(.cluster, state.name), cause, "fix the API server first")])
+            return condition(.addons, "", [problem(Address(.cluster, state.name), cause, "fix the API server first")])
         }
         let there = observation.cluster.addons ?? [:]
         var problems = content.addons.filter { there[$0.name] != $0.digest }.map { addon in
@@ -172,13 +172,14 @@ extension Validation.View {
         for name in there.keys.sorted() where desired.spec.refuses(addon: name) {
             problems.append(problem(Address(.addon, name), "the add-on is installed, and the spec does not want it", update))
         }
-        let isExplained = problems.contains { $0.address == "\(Address(.addon, AddonSpec.dns))" }
+        let isExplained = problems.contains { $0.address == Address(.addon, AddonSpec.dns) }
         if let names = observation.cluster.names, names.status != .ready, !isExplained {
             problems.append(
                 problem(
                     Address(.addon, AddonSpec.dns), (["no name can be looked up"] + names.details).joined(separator: ": "),
-                    "\(state.kubectl) logs --namespace \(Validation.systemNamespace) --selector k8s-app=kube-dns"))
+                    "\(command: "\(state.kubectl) logs --namespace \(Validation.systemNamespace) --selector k8s-app=kube-dns")"
+                ).marked(.lookup))
         }
-        return condition("addons", "all add-ons in the spec are installed", problems)
+        return condition(.addons, "all add-ons in the spec are installed", problems)
     }
 }

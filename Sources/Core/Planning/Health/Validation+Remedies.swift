@@ -3,33 +3,33 @@ public import ClusterModel
 
 extension ClusterState {
     /// Returns advice on replacing a machine, or nil for the only control plane machine, which holds the cluster's data.
-    public func replacementAdvice(for machine: MachineEntry) -> String? {
+    public func replacementAdvice(for machine: MachineEntry) -> Advice? {
         let spec = desired.spec
         let isControlPlane = machine.role == .controlPlane
         guard !isControlPlane || machines.controlPlane.count > 1 else { return nil }
-        guard spec.cloud.provider.traits.createsMachines else { return removalAdvice(forHostOf: machine) }
-        let roll = "slipway rolling-update cluster \(name) --machine \(machine.name) --yes"
+        guard spec.cloud.provider.traits.createsMachines else { return "\(removalAdvice(forHostOf: machine))" }
+        let roll: Advice = "\(slipway: "rolling-update cluster \(name) --machine \(machine.name) --yes")"
         let strategy = isControlPlane ? spec.controlPlane.strategy : spec.pools.first { $0.name == machine.pool }?.update.strategy
         guard strategy == .inPlace else { return "replace it: \(roll)" }
         let group = isControlPlane ? "controlPlane" : "pools.\(machine.pool)"
-        return "allow replacements until it is gone: slipway set cluster \(name) \(group).update.strategy=replace; then: \(roll)"
+        return "allow replacements until it is gone: \(slipway: "set cluster \(name) \(group).update.strategy=replace"); then: \(roll)"
     }
 }
 
 /// The remedies that several conditions share. An update is suggested only for differences that the planner can see and repair.
 extension Validation.View {
-    var update: String { "run: slipway update cluster \(state.name) --yes" }
-    var checkAgain: String { "check again: slipway validate cluster \(state.name) --wait 5m" }
+    var update: Advice { "run: \(slipway: "update cluster \(state.name) --yes")" }
+    var checkAgain: Advice { "check again: \(slipway: "validate cluster \(state.name) --wait 5m")" }
 
-    func ssh(_ machine: String, _ command: ShellCommand) -> String { state.ssh(machine, command).description }
+    func ssh(_ machine: String, _ command: ShellCommand) -> Advice { state.ssh(machine, command) }
 
     /// Returns the remedy for a service that doesn't work.
-    func repair(_ service: NodeService, on machine: String) -> String {
+    func repair(_ service: NodeService, on machine: String) -> Advice {
         guard let entry = state.machines[machine] else { return update }
         guard let facts = observation.hosts[machine]?.facts else { return revive(entry) }
-        let log = "check the log: \(ssh(machine, "journalctl -u \(service.rawValue) -n 50"))"
+        let log: Advice = "check the log: \(ssh(machine, "journalctl -u \(service.rawValue) -n 50"))"
         let isRepairable = entry.hasNeverServed || !facts.damagedFiles.isEmpty || CertificateRenewal.reason(for: facts, now: now) != nil
-        let lastResort = replacement(of: entry).map { "; if it stays broken, \($0)" } ?? ""
+        let lastResort: Advice = "\(replacement(of: entry), after: "; if it stays broken, ")"
         switch facts.services[service] {
         // An update leaves a running service alone, and only waits for one that systemd keeps starting.
         case "active"? where !isRepairable: return "\(log); then run: \(ssh(machine, "systemctl restart \(service.rawValue)"))\(lastResort)"
@@ -39,43 +39,41 @@ extension Validation.View {
     }
 
     /// Returns the remedy for a machine that couldn't be inspected. It never needs a login.
-    func revive(_ entry: MachineEntry) -> String {
+    func revive(_ entry: MachineEntry) -> Advice {
         if statuses[entry.name] == .unknown { return "nothing can be changed until the cloud reports its status; \(checkAgain)" }
         guard case .unreachable(let reason) = observation.hosts[entry.name] else { return update }
         if let bastion = state.bastion(to: entry), observation.hosts[bastion.name]?.facts == nil { return revive(bastion) }
         if acceptsNoLogin { return checkPath }
         let traits = state.desired.spec.cloud.provider.traits
         guard traits.createsMachines else {
-            let first =
-                reason.contains("host key")
-                ? "if the host was reinstalled, set its new hostKey" : "restart the host or its sshd from its console"
+            let first = reason.advice.flatMap { $0.logins.isEmpty ? $0 : nil } ?? "restart the host or its sshd from its console"
             if entry.role == .controlPlane, state.machines.controlPlane.count == 2, let advice = state.adviceForSilentHost(of: entry) {
                 return "\(first); \(advice)"
             }
-            return first + (replacement(of: entry).map { "; if it is lost for good, \($0)" } ?? "")
+            return "\(first)\(replacement(of: entry), after: "; if it is lost for good, ")"
         }
         guard state.etcd.isInitialised else { return "finish the create; \(update)" }
         guard let replacement = replacement(of: entry) else {
-            let reboot = "reboot it with the cloud's own tools (\(entry.providerID ?? entry.name))"
+            let reboot: Advice = "reboot it with the cloud's own tools (\(entry.providerID ?? entry.name))"
             return "etcd needs its data, so \(traits.sharesHost ? restartCluster : reboot)"
         }
         return entry.role == .bastion ? "\(checkPath); if so, \(replacement)" : "if it doesn't recover, \(replacement)"
     }
 
     /// The remedy for logins that may fail before they reach a machine.
-    var checkPath: String {
+    var checkPath: Advice {
         let traits = state.desired.spec.cloud.provider.traits
         if traits.sharesHost { return restartCluster }
         return traits.createsMachines
             ? "check that spec.access.ssh includes your address" : "check that the hosts are on, and that this computer can reach them"
     }
 
-    private var restartCluster: String {
-        "restart the cluster: slipway stop cluster \(state.name) --yes; then: slipway start cluster \(state.name) --yes"
+    private var restartCluster: Advice {
+        "restart the cluster: \(slipway: "stop cluster \(state.name) --yes"); then: \(slipway: "start cluster \(state.name) --yes")"
     }
 
     /// Returns how to replace a machine, or nil if etcd would have no quorum without it.
-    private func replacement(of entry: MachineEntry) -> String? {
+    private func replacement(of entry: MachineEntry) -> Advice? {
         if entry.role == .controlPlane {
             let members = state.machines.controlPlane
             let others = members.count { $0.name != entry.name && observation.hosts[$0.name]?.facts?.services[.etcd] == "active" }
@@ -83,6 +81,6 @@ extension Validation.View {
         }
         guard let advice = state.replacementAdvice(for: entry) else { return nil }
         return state.desired.spec.cloud.provider.traits.createsMachines
-            ? advice : "\(advice): slipway edit cluster \(state.name); then \(update)"
+            ? advice : "\(advice): \(slipway: "edit cluster \(state.name)"); then \(update)"
     }
 }

@@ -51,12 +51,14 @@ public enum Validation {
         var controlPlane: [MachineEntry] { state.machines.controlPlane }
         var nodeEntries: [MachineEntry] { entries.filter(\.isNode) }
 
-        func condition(_ name: String, _ summary: String, _ problems: [ValidationReport.Problem]) -> ValidationReport.Condition {
+        func condition(_ name: ValidationReport.Condition.Name, _ summary: String, _ problems: [ValidationReport.Problem])
+            -> ValidationReport.Condition
+        {
             ValidationReport.Condition(name: name, summary: summary, problems: problems)
         }
 
-        func problem(_ address: Address, _ cause: String, _ remedy: String) -> ValidationReport.Problem {
-            ValidationReport.Problem(address: "\(address)", cause: cause, remedy: remedy)
+        func problem(_ address: Address, _ cause: String, _ remedy: Advice) -> ValidationReport.Problem {
+            ValidationReport.Problem(address: address, cause: cause, remedy: remedy)
         }
 
         /// Whether every created machine is stopped, as after `slipway stop` or a host reboot.
@@ -70,9 +72,9 @@ public enum Validation {
         func stopped(_ condition: ValidationReport.Condition) -> ValidationReport.Condition {
             guard !condition.passed else { return condition }
             var condition = condition
-            let remedy = observation.cloud.network?.isUp == true ? "run: slipway start cluster \(state.name) --yes" : update
+            let remedy: Advice = observation.cloud.network?.isUp == true ? "run: \(slipway: "start cluster \(state.name) --yes")" : update
             condition.problems =
-                condition.name == "network"
+                condition.name == .network
                 ? condition.problems.map { problem(Address(.network, state.name), $0.cause, remedy) }
                 : [
                     problem(
@@ -94,7 +96,7 @@ public enum Validation {
                 problems = [problem(address, "the network is down, for example after a reboot of the host", update)]
             case let network?: problems = differences(network).map { problem(address, $0, update) }
             }
-            return condition("network", "the machines' network is up", problems)
+            return condition(.network, "the machines' network is up", problems)
         }
 
         /// Returns how the network differs from the spec. Ignores spec errors, because a stored spec was already checked.
@@ -103,7 +105,7 @@ public enum Validation {
             return NetworkDifference.reasons(on: self.desired.spec.cloud.provider, desired: desired, observed: network.parts ?? [:]).map {
                 difference in
                 // That part also stands for the units and files that Slipway puts on hosts.
-                if difference.field == HostsCloudSpec.peersPart, let old = difference.old, old.contains("broken on") {
+                if difference.field == HostsCloudSpec.peersPart, let old = difference.old, old != "missing" {
                     return "the hosts' network setup is \(old)"
                 }
                 return difference.old == "missing"
@@ -132,7 +134,7 @@ public enum Validation {
                         problem(
                             Address(.cluster, state.name),
                             "pool \(pool.name) has \(TerminalText.counted(members.count, "machine")) and should have \(size)",
-                            isRolled ? "run: slipway rolling-update cluster \(state.name) --yes" : update))
+                            isRolled ? "run: \(slipway: "rolling-update cluster \(state.name) --yes")" : update))
                 }
             }
             let bastions = (entries.count { $0.role == .bastion }, desired.spec.hasBastion ? 1 : 0)
@@ -152,9 +154,9 @@ public enum Validation {
                 problems.append(
                     problem(
                         Address(.machine, machine.name), "the cloud has it under this cluster's tags, but it is not in the state",
-                        "see what an update would do with it: slipway update cluster \(state.name)"))
+                        "see what an update would do with it: \(slipway: "update cluster \(state.name)")"))
             }
-            return condition("machines", "\(entries.count) of \(entries.count) machines run", problems)
+            return condition(.machines, "\(entries.count) of \(entries.count) machines run", problems)
         }
 
         func logins() -> ValidationReport.Condition {
@@ -162,12 +164,12 @@ public enum Validation {
                 let address = Address(.host, entry.name)
                 return switch observation.hosts[entry.name] {
                 case .reached: nil
-                case .unreachable(let reason): problem(address, reason, revive(entry))
+                case .unreachable(let reason): problem(address, reason.text, revive(entry))
                 case nil: unseen(address, of: entry)
                 }
             }
             if acceptsNoLogin { problems.insert(problem(Address(.cluster, state.name), "no machine accepts a login", checkPath), at: 0) }
-            return condition("logins", "every machine answers with its own host key", problems)
+            return condition(.logins, "every machine answers with its own host key", problems)
         }
 
         /// Returns the problem for a machine that couldn't be inspected, which is never reported as healthy.
@@ -195,7 +197,7 @@ public enum Validation {
                             address, "the service is \(facts.services[service] ?? "not installed")", repair(service, on: entry.name)))
                 }
             }
-            return condition("services", "all required units are running", problems)
+            return condition(.services, "all required units are running", problems)
         }
 
         func files() -> ValidationReport.Condition {
@@ -239,7 +241,7 @@ public enum Validation {
                 behind.isEmpty
                 ? ""
                 : "; \(behind.count) of \(nodeEntries.count) machines wait for Kubernetes \(desired.spec.kubernetesVersion.map { "\($0)" } ?? "")"
-            return condition("content", "files, units and binaries are as delivered\(mixture)", problems)
+            return condition(.content, "files, units and binaries are as delivered\(mixture)", problems)
         }
 
         /// Returns why a machine's content has another digest. It names settings without their values, which may be secret.
@@ -259,7 +261,7 @@ public enum Validation {
                 }
                 return problem(Address(.host, entry.name), "\(reason)", update)
             }
-            return condition("certificates", "all have more than 90 days left", problems)
+            return condition(.certificates, "all have more than 90 days left", problems)
         }
 
         func routes() -> ValidationReport.Condition {
@@ -270,7 +272,7 @@ public enum Validation {
                 else { return nil }
                 return problem(Address(.route, entry.name), "no route sends \(entry.podCIDR) to it", update)
             }
-            return condition("routes", "every pod range is routed to its machine", problems)
+            return condition(.routes, "every pod range is routed to its machine", problems)
         }
     }
 }

@@ -3,15 +3,14 @@ public import ClusterModel
 /// A cluster's health as a list of named conditions.
 public struct ValidationReport: Codable, Sendable, Equatable {
     public struct Condition: Codable, Sendable, Equatable {
-        /// The name of the check, such as `etcd` or `nodes-ready`.
-        public var name: String
+        public var name: Name
         public var passed: Bool
         /// The sentence to show if the condition passes.
         public var summary: String
         /// The problems that fail the condition.
         public var problems: [Problem]
 
-        public init(name: String, summary: String, problems: [Problem]) {
+        public init(name: Name, summary: String, problems: [Problem]) {
             self.name = name
             passed = problems.isEmpty
             self.summary = summary
@@ -33,47 +32,45 @@ public struct ValidationReport: Codable, Sendable, Equatable {
             case controller(NodeService)
             /// The keeper leaves the other problems to the operator.
             case heldKeeper
+            /// No name can be looked up through a machine's login.
+            case lookup
+            /// A webhook or an aggregated API has no working pod. The name is the Service's `NAMESPACE/NAME`, or the APIService's.
+            case backend(String)
         }
 
-        private enum CodingKeys: CodingKey { case address, cause, remedy }
-
-        public var address: String
+        public var address: Address
         public var cause: String
-        public var remedy: String
-        /// It only classifies the cause, so it is neither encoded nor compared.
-        public var kind: Kind?
-
-        public static func == (left: Self, right: Self) -> Bool {
-            (left.address, left.cause, left.remedy) == (right.address, right.cause, right.remedy)
-        }
-
-        public func hash(into hasher: inout Hasher) { hasher.combine([address, cause, remedy]) }
+        public var remedy: Advice
+        @Transient public var kind: Kind?
+        /// The cause with its commands, if it repeats the advice of a keeper.
+        @Transient public var quotation: Advice?
 
         func marked(_ kind: Kind) -> Self { Self(address: address, cause: cause, remedy: remedy, kind: kind) }
     }
 
     /// An issue that needs attention although the cluster works.
     public struct Warning: Codable, Sendable, Equatable {
-        /// A stable name for scripts, such as `pending-roll` or `unfinished`.
-        public var name: String
-        public var address: String
+        public var name: Name
+        public var address: Address
         public var cause: String
-        public var remedy: String
+        public var remedy: Advice
     }
 
     /// A problem that no other problem explains.
     public struct RootProblem: Codable, Sendable, Equatable {
-        public var condition: String
-        public var address: String
+        public var condition: Condition.Name
+        public var address: Address
         public var cause: String
-        public var remedy: String
+        public var remedy: Advice
         /// The problems that will probably end with this one.
         public var consequences: [Consequence] = []
+        @Transient public var kind: Problem.Kind?
+        @Transient public var quotation: Advice?
     }
 
     public struct Consequence: Codable, Sendable, Equatable {
-        public var condition: String
-        public var address: String
+        public var condition: Condition.Name
+        public var address: Address
         public var cause: String
     }
 
@@ -98,8 +95,8 @@ extension ValidationReport.RootProblem {
 
 extension ValidationReport.Problem {
     /// The cause may quote the cluster, so control characters are removed from it.
-    public init(_ address: Address, _ cause: String, _ remedy: String) {
-        self.init(address: "\(address)", cause: TerminalText.clean(cause), remedy: remedy)
+    public init(_ address: Address, _ cause: String, _ remedy: Advice) {
+        self.init(address: address, cause: TerminalText.clean(cause), remedy: remedy)
     }
 }
 
@@ -117,7 +114,7 @@ extension ValidationReport {
         return report
     }
 
-    public func replacingRemedies(with remedy: String) -> ValidationReport {
+    public func replacingRemedies(with remedy: Advice) -> ValidationReport {
         var report = self
         for condition in conditions.indices {
             for problem in conditions[condition].problems.indices { report.conditions[condition].problems[problem].remedy = remedy }
@@ -129,36 +126,36 @@ extension ValidationReport {
     /// it.
     /// - Parameter activity: A clause that names the command.
     public func during(_ activity: String) -> ValidationReport {
-        let remedy = "wait for the running command: slipway validate cluster \(cluster) --wait 10m"
+        let remedy: Advice = "wait for the running command: \(slipway: "validate cluster \(cluster) --wait 10m")"
         var report = replacingRemedies(with: remedy)
         // A rolling update waits for these conditions and can't repair them, so their own remedies must stay visible.
         for index in conditions.indices
-        where ["controllers", "extensions", "traffic", "capacity", "clocks"].contains(conditions[index].name) {
+        where [.controllers, .extensions, .traffic, .capacity, .clocks].contains(conditions[index].name) {
             for (number, problem) in conditions[index].problems.enumerated() {
                 report.conditions[index].problems[number].remedy = "the running command may cause this; if it lasts, \(problem.remedy)"
             }
         }
-        let running = Warning(name: "running", address: "\(Address(.cluster, cluster))", cause: activity, remedy: remedy)
-        report.warnings = [running] + warnings.filter { !["unfinished", "pending-roll"].contains($0.name) }
+        let running = Warning(name: .running, address: Address(.cluster, cluster), cause: activity, remedy: remedy)
+        report.warnings = [running] + warnings.filter { ![.unfinished, .pendingRoll].contains($0.name) }
         return report
     }
 
     /// Returns the report with a warning that the last command didn't finish, unless another warning already says so. After
     /// `apply`, each remedy starts with resuming the plan.
     /// - Parameter resume: The command line that finishes the work, if it is known.
-    public func after(unfinished command: String, resume: String? = nil) -> ValidationReport {
+    public func after(unfinished command: String, resume: Advice? = nil) -> ValidationReport {
         var report = self
         // The usual remedies, such as uncordoning a node or updating, would act outside the plan that was reviewed.
         for index in conditions.indices where command == "apply" {
             for (number, problem) in conditions[index].problems.enumerated() {
                 report.conditions[index].problems[number].remedy =
-                    "resume the saved plan first: slipway apply FILE --yes; if the problem remains, \(problem.remedy)"
+                    "resume the saved plan first: \(slipway: "apply FILE --yes"); if the problem remains, \(problem.remedy)"
             }
         }
-        guard !warnings.contains(where: { $0.name == "unfinished" }) else { return report }
+        guard !warnings.contains(where: { $0.name == .unfinished }) else { return report }
         report.warnings.insert(
             Warning(
-                name: "unfinished", address: "\(Address(.cluster, cluster))",
+                name: .unfinished, address: Address(.cluster, cluster),
                 cause: TerminalText.clean("the last command, '\(command)', didn't finish, which may explain the problems"),
                 remedy: resume.map { "finish it: \($0)" } ?? "run the same command again, with the same options"), at: 0)
         return report
@@ -166,16 +163,18 @@ extension ValidationReport {
 
     /// Returns the report with the advice to finish an interrupted roll ahead of each remedy that would undo it. An update deletes the new
     /// machines and keeps the old ones, and uncordoning lets pods return to a machine that is being drained.
-    public func finishingRoll(with command: String) -> ValidationReport {
-        let undoing = ["slipway update cluster \(cluster) --yes", "slipway rolling-update cluster \(cluster) --yes"].filter {
-            $0 != command
+    public func finishingRoll(with command: Advice) -> ValidationReport {
+        let finish = command.updatingCommands { $0.isPreparation = true }
+        func undoes(_ other: Advice.Command) -> Bool {
+            ["update", "rolling-update"].contains { other.runs(slipway: "\($0) cluster \(cluster) --yes") }
+                && other.words != command.commands.first?.words
         }
         var report = self
         for index in conditions.indices {
             for (number, problem) in conditions[index].problems.enumerated() {
-                guard problem.kind == .cordonedNode || undoing.contains(where: { problem.remedy.contains($0) }) else { continue }
+                guard problem.kind == .cordonedNode || problem.remedy.commands.contains(where: undoes) else { continue }
                 report.conditions[index].problems[number].remedy =
-                    "finish the rolling update first: \(command); if the problem remains, \(problem.remedy)"
+                    "finish the rolling update first: \(finish); if the problem remains, \(problem.remedy)"
             }
         }
         return report
@@ -183,7 +182,7 @@ extension ValidationReport {
 
     /// The report with a condition `warnings`, which fails if there are any.
     public var strict: ValidationReport {
-        adding([Condition(name: "warnings", summary: "there are none", problems: warnings.map(\.problem))])
+        adding([Condition(name: .warnings, summary: "there are none", problems: warnings.map(\.problem))])
     }
 }
 

@@ -18,7 +18,7 @@ final class MachineSituation: Sendable {
         let host = input.observation.hosts[design.name]
         condition = MachineCondition(entry, record: record, host: host, node: node)
         facts = host?.facts
-        if case .unreachable(let reason)? = host { unreachable = reason } else { unreachable = nil }
+        if case .unreachable(let reason)? = host { unreachable = reason.text } else { unreachable = nil }
     }
 
     var isLost: Bool { condition.isLost }

@@ -17,12 +17,14 @@ public struct KeeperHistory: Codable, Sendable, Equatable {
         var count: Int
         var time: Date
         var failure: String?
+        /// The commands that `failure` suggests.
+        var commands: [Advice.Command]?
         var wasRefused = false
         var lacksCapacity: Bool?
         /// The `count` at which new machines were last discarded.
         var countAtDiscard: Int?
 
-        var cause: String { failure ?? "the keeper exited before it finished" }
+        var cause: Advice { Advice(text: failure ?? "the keeper exited before it finished", commands: commands ?? []) }
     }
 
     var acts: [ActionRecord] = []
@@ -94,9 +96,10 @@ public struct KeeperHistory: Codable, Sendable, Equatable {
         if unfinished[index].machines.isEmpty { unfinished.remove(at: index) }
     }
 
-    public mutating func fail(_ repair: KeeperRepair, because cause: String, isRefusal: Bool, lacksCapacity: Bool = false, at now: Date) {
+    public mutating func fail(_ repair: KeeperRepair, because cause: Advice, isRefusal: Bool, lacksCapacity: Bool = false, at now: Date) {
         guard let index = index(of: repair) else { return }
-        tries[index].failure = cause
+        tries[index].failure = cause.text
+        tries[index].commands = cause.commands.isEmpty ? nil : cause.commands
         tries[index].wasRefused = isRefusal
         tries[index].lacksCapacity = lacksCapacity ? true : nil
         tries[index].time = now

@@ -71,7 +71,7 @@ public struct KeeperObservation: Sendable, Equatable {
     /// The last run, if it was a `stop`.
     public var lastStop: String?
     /// The reason that any plan would be refused, such as an outdated copy of the store.
-    public var refusal: String?
+    public var refusal: Advice?
     /// The running control plane machines whose logins fail.
     var unreachableControlPlane: [String] = []
     /// The names of etcd's members, or nil if none could be asked. A member that was added but never started has an empty name.

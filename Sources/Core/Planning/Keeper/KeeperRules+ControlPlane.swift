@@ -9,7 +9,7 @@ extension KeeperRules {
         return observation.outdated[MachineRole.controlPlanePool].map { difference in
             .needsPerson(
                 "control plane machines differ from the spec (\(difference)), so none is replaced; "
-                    + "see: slipway rolling-update cluster \(observation.cluster)")
+                    + "see: \(slipway: "rolling-update cluster \(observation.cluster)")")
         }
     }
 
@@ -43,7 +43,7 @@ extension KeeperRules {
         }
         guard watch.age(of: machine) >= (machine.condition == .gone ? Self.interval : gracePeriod) else {
             let due: String = time(in: gracePeriod - watch.age(of: machine))
-            return .waiting(text([machine]) + (machine.condition == .gone ? "" : "; it is replaced at \(due)"))
+            return .waiting("\(text([machine]))" + (machine.condition == .gone ? "" : "; it is replaced at \(due)"))
         }
         return afterBackOff(repair)
     }

@@ -14,7 +14,7 @@ extension KeeperRules {
         let outdated: KeeperVerdict? = observation.outdated[pool].map { difference in
             .needsPerson(
                 "machines of pool \(pool) differ from the spec (\(difference)), so none is replaced, added or removed; "
-                    + "see: slipway rolling-update cluster \(observation.cluster)")
+                    + "see: \(slipway: "rolling-update cluster \(observation.cluster)")")
         }
         let replacements: [KeeperRepair] = history.unfinished.filter { $0.pool == pool && $0.kind.replaces }
         let busy = Set(replacements.flatMap(\.machines)).union(observation.leaving)
@@ -75,7 +75,7 @@ extension KeeperRules {
         let down = failing.filter { $0.pool == pool && $0.condition != .gone }
         let percent = observation.policy.maxUnhealthyPercent
         guard down.count >= 2, down.count * 100 > observation.counts[pool, default: 0] * percent else { return nil }
-        return .held("more than \(percent)% of pool \(pool) fails at once: \(text(down)); see: \(validate)")
+        return .held("more than \(percent)% of pool \(pool) fails at once: \(text(down))\(seeValidate)")
     }
 
     /// Returns the verdict for failed hosts, which only their owner repairs.
@@ -84,7 +84,7 @@ extension KeeperRules {
         let failed = observation.members(of: pool).filter { host in
             leaving.contains(host.name) ? observation.isSilentHost(host) : !host.isNew && host.condition != .healthy
         }
-        return failed.isEmpty ? nil : .needsPerson("\(text(failed)), and the keeper does not repair hosts; see: \(validate)")
+        return failed.isEmpty ? nil : .needsPerson("\(text(failed)), and the keeper does not repair hosts\(seeValidate)")
     }
 
     // MARK: Faults
@@ -101,14 +101,14 @@ extension KeeperRules {
     private func delayOfReplacing(_ machines: [Machine], in pool: String) -> KeeperVerdict? {
         // Either the machines are being deleted on purpose, or the cloud's list is wrong.
         if let hold = majorityVerdict(failing.filter { $0.condition == .gone }) { return hold }
-        guard machines.allSatisfy({ watch.age(of: $0) >= Self.interval }) else { return .waiting(text(machines)) }
+        guard machines.allSatisfy({ watch.age(of: $0) >= Self.interval }) else { return .waiting("\(text(machines))") }
         let count = observation.maxima[pool] ?? observation.counts[pool, default: 0]
         guard replaced(.gone, in: pool).count + machines.count > count else { return nil }
         return .held("\(text(machines)), and pool \(pool) gets no more than \(count) new machines an hour")
     }
 
     func stoppedVerdict(_ machine: KeeperObservation.Machine) -> KeeperVerdict {
-        watch.age(of: machine) >= Self.interval ? limited(.stopped, machine, "starts") : .waiting(text([machine]))
+        watch.age(of: machine) >= Self.interval ? limited(.stopped, machine, "starts") : .waiting("\(text([machine]))")
     }
 
     /// Returns the verdict for a running machine whose node is down: a restart if logins work, and then a replacement.
@@ -201,7 +201,7 @@ extension KeeperRules {
         let tries = history.tries[index]
         let pause = min(KeeperHistory.window, TimeInterval(60 << min(tries.count - 1, 6)))
         guard abs(now.timeIntervalSince(tries.time)) < pause else { return .repair(repair) }
-        let text = "could not \(repair.title), will retry at \(time(in: pause - now.timeIntervalSince(tries.time))): \(tries.cause)"
+        let text: Advice = "could not \(repair.title), will retry at \(time(in: pause - now.timeIntervalSince(tries.time))): \(tries.cause)"
         return history.needsPerson(for: repair) ? .needsPerson(text) : .waiting(text)
     }
 }

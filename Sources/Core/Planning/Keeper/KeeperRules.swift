@@ -59,12 +59,15 @@ public struct KeeperRules: Sendable {
         Date(timeIntervalSince1970: (now.timeIntervalSince1970 + seconds).rounded()).formatted(.iso8601)
     }
 
-    var update: String { "slipway update cluster \(observation.cluster)" }
-    var validate: String { "slipway validate cluster \(observation.cluster)" }
+    var update: Advice { "\(slipway: "update cluster \(observation.cluster)")" }
+    var seeValidate: Advice { "\(slipway: "validate cluster \(observation.cluster)", after: "; see: ")" }
 
     /// The verdict if the keeper can't work on any pool.
     private var clusterVerdict: KeeperVerdict? {
-        if observation.isOnlyPlanned { return .needsPerson("the cluster has only been planned; to create it: \(update) --yes") }
+        if observation.isOnlyPlanned {
+            return .needsPerson(
+                "the cluster has only been planned; to create it: \(slipway: "update cluster \(observation.cluster) --yes")")
+        }
         if let begun = observation.begun {
             return .needsPerson("\(begun) was started and has not finished; if it is no longer running, run it again")
         }
@@ -74,13 +77,13 @@ public struct KeeperRules: Sendable {
         }
         if let refusal = observation.refusal { return .needsPerson(refusal) }
         let unknown = observation.machines.filter { $0.condition == .unknown }
-        if !unknown.isEmpty { return .held(text(unknown)) }
+        if !unknown.isEmpty { return .held("\(text(unknown))") }
         if let problem = observation.observationProblem {
             // Without the API, only the cloud's status is reliable.
             let known = observation.machines.filter { $0.role != .worker && ($0.condition == .gone || $0.condition == .stopped) }
             // The API is briefly away when a control plane machine fails, which may yet be repaired.
             let isRepairable: Bool = observation.policy.controlPlane && known.map(\.role) == [.controlPlane]
-            return known.isEmpty || isRepairable ? .held(problem) : notRepaired(known)
+            return known.isEmpty || isRepairable ? .held("\(problem)") : notRepaired(known)
         }
         return observation.isSpecApplied ? nil : .needsPerson("the stored spec was not applied; see: \(update)")
     }
@@ -89,7 +92,7 @@ public struct KeeperRules: Sendable {
     private var controlPlaneVerdict: KeeperVerdict? {
         let failed = observation.machines.filter { $0.role != .worker && ($0.condition != .healthy || $0.lacksEtcd) }
         if !failed.isEmpty { return notRepaired(failed) }
-        return observation.unreachableControlPlane.first.map { .held(KeeperObservation.cutOff(from: $0)) }
+        return observation.unreachableControlPlane.first.map { .held("\(KeeperObservation.cutOff(from: $0))") }
     }
 
     /// Returns the verdict for failed machines other than workers, with the reason that the keeper leaves them alone.
@@ -108,7 +111,7 @@ public struct KeeperRules: Sendable {
             } else {
                 "repairs a control plane machine only while all the others are in service"
             }
-        return .needsPerson("\(text(machines)), and the keeper \(obstacle); see: \(validate)")
+        return .needsPerson("\(text(machines)), and the keeper \(obstacle)\(seeValidate)")
     }
 
     /// The workers that count toward a mass failure.
@@ -128,7 +131,7 @@ public struct KeeperRules: Sendable {
     /// Returns a hold if the machines are more than half of all workers.
     func majorityVerdict(_ machines: [KeeperObservation.Machine]) -> KeeperVerdict? {
         guard machines.count >= 2, machines.count * 2 > observation.counts.values.reduce(0, +) else { return nil }
-        return .held("more than half of the workers fail at once: \(text(machines)); see: \(validate)")
+        return .held("more than half of the workers fail at once: \(text(machines))\(seeValidate)")
     }
 
     /// Returns the nodes that wait for a removal that the keeper can't start, or whose request was lost.

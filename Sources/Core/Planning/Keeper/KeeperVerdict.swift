@@ -1,13 +1,15 @@
+public import ClusterModel
+
 /// A keeper's next action. The texts contain no countdowns, because every change is logged.
 public enum KeeperVerdict: Sendable, Equatable {
     case calm
     /// The cluster was stopped on purpose.
     case stopped
     /// The keeper will act if the problem persists.
-    case waiting(String)
+    case waiting(Advice)
     /// Acting could make things worse, so the keeper pauses until the cause is resolved.
-    case held(String)
-    case needsPerson(String)
+    case held(Advice)
+    case needsPerson(Advice)
     case repair(KeeperRepair)
 
     public var repair: KeeperRepair? { if case .repair(let repair) = self { repair } else { nil } }
@@ -15,7 +17,7 @@ public enum KeeperVerdict: Sendable, Equatable {
     /// The reason that the keeper can't help, if it can't.
     var problem: String? {
         switch self {
-        case .held(let cause), .needsPerson(let cause): cause
+        case .held(let cause), .needsPerson(let cause): cause.text
         case .calm, .stopped, .waiting, .repair: nil
         }
     }

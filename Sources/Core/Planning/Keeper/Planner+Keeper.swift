@@ -45,7 +45,7 @@ extension Planner {
     private static func refusal(_ cause: String, _ input: PlanningInput, see verb: String = "update") -> SlipwayError {
         SlipwayError(
             .refused, at: Address(.cluster, input.state.name), doing: "planning the repair", cause: cause,
-            hint: "see: slipway \(verb) cluster \(input.state.name)")
+            hint: "see: \(slipway: "\(verb) cluster \(input.state.name)")")
     }
 
     /// Returns the plan of the command that would make the repair, with the steps for other machines still in it.

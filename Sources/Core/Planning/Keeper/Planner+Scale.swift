@@ -64,7 +64,7 @@ extension Planner {
         guard !spares.isEmpty || !growth.made.isEmpty else {
             var error = SlipwayError(
                 .failed, at: Address(.cluster, input.state.name), doing: "growing pool \(growth.pool)",
-                cause: "none of its spare hosts can be used", hint: "see: slipway validate hosts -f FILE")
+                cause: "none of its spare hosts can be used", hint: "see: \(slipway: "validate hosts -f FILE")")
             error.lacksCapacity = true
             throw error
         }

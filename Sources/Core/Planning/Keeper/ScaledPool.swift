@@ -134,7 +134,7 @@ public struct ScaledPool: Sendable {
                 continue
             }
             failed.formUnion(names)
-            failure = Failure(tries.cause, lacksCapacity: tries.lacksCapacity == true)
+            failure = Failure(tries.cause.text, lacksCapacity: tries.lacksCapacity == true)
         }
         settle()
     }

@@ -4,7 +4,7 @@ import ClusterModel
 final class PlanBuilder {
     private(set) var steps: [Step] = []
     var grants: [TokenGrant] = []
-    var warnings: [String] = []
+    var warnings: [Advice] = []
     /// The value for `Plan.networkSummary`.
     var networkSummary: String?
     private var index: [String: Int] = [:]

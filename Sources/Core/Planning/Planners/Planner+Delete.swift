@@ -12,15 +12,15 @@ extension Planner {
         if let state, state.desired.spec.deletionProtection {
             throw SlipwayError(
                 .refused, at: Address(.cluster, cluster.name), doing: "planning the deletion", cause: "spec.deletionProtection is true",
-                hint: "turn it off first: slipway set cluster \(cluster.name) spec.deletionProtection=false")
+                hint: "turn it off first: \(slipway: "set cluster \(cluster.name) spec.deletionProtection=false")")
         }
         // Treat any value other than "false" as protected.
         if state == nil, let tag = observation.network?.tags[Tag.deletionProtection], tag != "false" {
             throw SlipwayError(
                 .refused, at: Address(.cluster, cluster.name), doing: "planning the deletion",
                 cause: "its state is lost, and its network's tag \(Tag.deletionProtection) is \(tag)",
-                hint: "rebuild the state: slipway update cluster \(cluster.name) --recover; then turn off the protection: "
-                    + "slipway set cluster \(cluster.name) spec.deletionProtection=false")
+                hint: "rebuild the state: \(slipway: "update cluster \(cluster.name) --recover"); then turn off the protection: "
+                    + "\(slipway: "set cluster \(cluster.name) spec.deletionProtection=false")")
         }
         let builder = PlanBuilder()
         var marked: String?
@@ -73,11 +73,11 @@ extension Planner {
     }
 
     /// Returns warnings about the volumes that are kept.
-    private static func volumeWarnings(on volumes: [VolumeRecord], deletingVolumes: Bool) -> [String] {
+    private static func volumeWarnings(on volumes: [VolumeRecord], deletingVolumes: Bool) -> [Advice] {
         func list(_ some: [VolumeRecord]) -> String { some.map { "\($0.id) (\($0.summary))" }.joined(separator: ", ") }
         let kept = deletingVolumes ? [] : volumes.filter(\.isOwned)
         let others = volumes.filter { !$0.isOwned }
-        var volumeWarnings: [String] = []
+        var volumeWarnings: [Advice] = []
         if !kept.isEmpty {
             let place = kept.first?.folder.map { "in \($0)" } ?? "and are still billed"
             volumeWarnings.append("volumes are kept with their data, \(place), unless you pass --delete-volumes: \(list(kept))")

@@ -49,7 +49,7 @@ extension Planner {
         throw SlipwayError(
             .refused, at: Address(.machine, step.machineName), doing: "planning the change",
             cause: "an unfinished change of the control plane has to come first",
-            hint: "review and finish that change: slipway reconcile cluster \(input.state.name)")
+            hint: "review and finish that change: \(slipway: "reconcile cluster \(input.state.name)")")
     }
 
     /// Keeps the steps of these machines and actions, and the steps that they wait for.
@@ -72,7 +72,7 @@ extension Planner {
             throw SlipwayError(
                 .refused, at: Address(.machine, step.machineName), doing: "planning the deletion",
                 cause: "an unfinished change has to remove this machine first (\(step.reason))",
-                hint: "review and finish that change: slipway update cluster \(input.state.name)")
+                hint: "review and finish that change: \(slipway: "update cluster \(input.state.name)")")
         }
         return plan
     }
@@ -88,8 +88,8 @@ extension Planner {
             .refused, at: Address(.machine, entry.name), doing: "replacing it",
             cause: entry.host == nil ? "its update.strategy is inPlace" : "its host is updated in place, and no spare host replaces it",
             hint: entry.host.map {
-                "to release \($0.address), \(spec.removalAdvice(forHostOf: entry.design)), then update: slipway edit cluster \(name)"
+                "to release \($0.address), \(spec.removalAdvice(forHostOf: entry.design)), then update: \(slipway: "edit cluster \(name)")"
             }
-                ?? "allow its replacement first: slipway set cluster \(name) \(field).update.strategy=replace")
+                ?? "allow its replacement first: \(slipway: "set cluster \(name) \(field).update.strategy=replace")")
     }
 }

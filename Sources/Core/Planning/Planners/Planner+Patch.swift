@@ -13,11 +13,11 @@ public enum PatchObstacle: String, Sendable {
     public var isBroken: Bool { self == .notReady || self == .silent }
 
     /// Returns the command that removes the obstacle, or explains it if the machine is broken.
-    public func command(on cluster: String) -> String {
+    public func command(on cluster: String) -> Advice {
         switch self {
-        case .differs, .notRunning: "slipway update cluster \(cluster) --yes"
-        case .notReady, .silent: "slipway validate cluster \(cluster)"
-        case .rolling: "slipway rolling-update cluster \(cluster) --yes"
+        case .differs, .notRunning: "\(slipway: "update cluster \(cluster) --yes")"
+        case .notReady, .silent: "\(slipway: "validate cluster \(cluster)")"
+        case .rolling: "\(slipway: "rolling-update cluster \(cluster) --yes")"
         }
     }
 }
@@ -52,9 +52,9 @@ private struct Patch {
     mutating func plan() throws -> Plan {
         try Planner.refuseDeleting(input.state)
         let obstacles = try obstacles()
-        var warnings = Dictionary(grouping: pending.compactMap { name, updates in updates?.problem.map { ($0, name) } }, by: \.0)
+        var warnings: [Advice] = Dictionary(grouping: pending.compactMap { name, updates in updates?.problem.map { ($0, name) } }, by: \.0)
             .map { "\($0.value.map(\.1).sorted().joined(separator: ", ")): updates may be missing, because apt reports: \($0.key)" }
-            .sorted()
+            .sorted().map(Advice.init(text:))
         var machines: [MachineEntry] = []
         for machine in input.state.machines.values.sorted(by: { (rank($0), $0.name) < (rank($1), $1.name) }) {
             guard interrupted.contains(machine.name) || pending.keys.contains(machine.name) else { continue }
@@ -87,7 +87,7 @@ private struct Patch {
         guard input.observation.cluster.api.status == .ready else {
             throw SlipwayError(
                 .refused, at: Address(.cluster, name), doing: "planning the patch", cause: "the API isn't ready",
-                hint: "if a machine is rebooting, wait and run the same command again; otherwise: slipway validate cluster \(name)")
+                hint: "if a machine is rebooting, wait and run the same command again; otherwise: \(slipway: "validate cluster \(name)")")
         }
         var found: [String: PatchObstacle] = [:]
         let repairs: Set<Action.Name> = [.createMachine, .startMachine, .deleteMachine, .installBinaries, .installContent, .startServices]
@@ -112,7 +112,7 @@ private struct Patch {
             throw SlipwayError(
                 .refused, at: Address(.machine, machine.name), doing: "planning the patch",
                 cause: "the control plane must be healthy first, and \(obstacle.rawValue)",
-                hint: advice.map { "bring it back; \($0)" } ?? "see what it needs: slipway update cluster \(name)")
+                hint: advice.map { "bring it back; \($0)" } ?? "see what it needs: \(slipway: "update cluster \(name)")")
         }
         return found
     }
@@ -153,7 +153,7 @@ private struct Patch {
     }
 
     /// Returns one note for each group of machines with the same updates.
-    private func notes(_ machines: [MachineEntry]) -> [String] {
+    private func notes(_ machines: [MachineEntry]) -> [Advice] {
         let groups = Dictionary(grouping: machines) { machine -> String in
             guard let updates = updates(of: machine), updates.needsUpgrade || updates.needsReboot else {
                 return "an interrupted patch to finish"
@@ -165,10 +165,10 @@ private struct Patch {
             ]
             return parts.compactMap(\.self).joined(separator: " and ")
         }
-        return groups.map { "pending on \($0.value.map(\.name).joined(separator: ", ")): \($0.key)" }.sorted()
+        return groups.map { "pending on \($0.value.map(\.name).joined(separator: ", ")): \($0.key)" }.sorted().map(Advice.init(text:))
     }
 
-    private func downtime(_ machines: [MachineEntry]) -> [String] {
+    private func downtime(_ machines: [MachineEntry]) -> [Advice] {
         guard input.state.machines.controlPlane.count == 1, let only = machines.first(where: { $0.role == .controlPlane }) else {
             return []
         }

@@ -46,7 +46,7 @@ extension Planner {
         let what = machines.count == 1 ? "is a spot instance, which" : "and \(machines.count - 1) more are spot instances, which"
         throw SlipwayError(
             .refused, at: Address(.machine, first.name), doing: "planning the stop", cause: "\(first.name) \(what) cannot be stopped",
-            hint: "remove them first: set their pool's count to 0, then run slipway update cluster \(cluster) --yes")
+            hint: "remove them first: set their pool's count to 0, then run \(slipway: "update cluster \(cluster) --yes")")
     }
 
     private static func activeAboveEtcd(on machine: String, _ observation: Observation) -> [NodeService] {
@@ -58,6 +58,6 @@ extension Planner {
         guard state.deleting else { return }
         throw SlipwayError(
             .refused, at: Address(.cluster, state.name), doing: "planning", cause: "the cluster is partly deleted",
-            hint: "finish it with: slipway delete cluster \(state.name) --yes")
+            hint: "finish it with: \(slipway: "delete cluster \(state.name) --yes")")
     }
 }

@@ -87,7 +87,7 @@ public enum Planner {
             if !lost.isEmpty {
                 converge.builder.warnings.append(
                     "these machines are lost: \(lost.joined(separator: ", ")); "
-                        + "slipway update cluster \(input.state.name) --yes replaces them")
+                        + "\(slipway: "update cluster \(input.state.name) --yes") replaces them")
             }
         }
         var deferrals = fleet.deferrals

@@ -24,8 +24,8 @@ public enum LeaderlessEtcd {
         return SlipwayError(
             .refused, at: Address(.etcd, state.name), doing: "checking etcd's quorum",
             cause: "etcd has no leader, although it runs on every machine that has its data (\(members.joined(separator: ", ")))",
-            hint: "if control plane machines were permanently lost, restore etcd: slipway restore cluster \(state.name); "
+            hint: "if control plane machines were permanently lost, restore etcd: \(slipway: "restore cluster \(state.name)"); "
                 + "otherwise check that they can reach each other on port \(NodePorts.etcdPeer), and read the log: "
-                + "slipway ssh \(state.name) \(first) -- journalctl -u etcd -n 200")
+                + "\(slipway: "ssh \(state.name) \(first) -- journalctl -u etcd -n 200")")
     }
 }

@@ -17,7 +17,7 @@ extension ClusterState {
         SlipwayError(
             .refused, at: Address(.secrets, name), doing: doing,
             cause: "the cluster's secrets are missing from the store, and its machines depend on them",
-            hint: "recover them: slipway update cluster \(name) --recover; if the store has no other copy of them, add a private key "
-                + "that matches access.sshPublicKeys: slipway update cluster \(name) --recover --ssh-key FILE")
+            hint: "recover them: \(slipway: "update cluster \(name) --recover"); if the store has no other copy of them, add a private key "
+                + "that matches access.sshPublicKeys: \(slipway: "update cluster \(name) --recover --ssh-key FILE")")
     }
 }

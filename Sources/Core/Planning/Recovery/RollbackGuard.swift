@@ -94,7 +94,7 @@ public enum RollbackGuard {
         throw olderSecrets(of: cluster, "\(machine) has the later ones", hint: recovery(of: cluster))
     }
 
-    private static func olderSecrets(of cluster: String, _ sign: String, hint: String) -> SlipwayError {
+    private static func olderSecrets(of cluster: String, _ sign: String, hint: Advice) -> SlipwayError {
         SlipwayError(
             .refused, at: Address(.secrets, cluster), doing: doing,
             cause: "the store has an older copy of the cluster's keys and certificate authorities: they were rotated since, and \(sign)",
@@ -102,8 +102,8 @@ public enum RollbackGuard {
     }
 
     /// - Parameter seen: The observation, or nil if a machine accepted the store's SSH key. None does after that key was rotated.
-    private static func recovery(of cluster: String, _ seen: Observation? = nil) -> String {
-        let command = "slipway update cluster \(cluster) --recover"
+    private static func recovery(of cluster: String, _ seen: Observation? = nil) -> Advice {
+        let command: Advice = "\(slipway: "update cluster \(cluster) --recover")"
         guard let hosts = seen?.hosts, !hosts.isEmpty, hosts.values.allSatisfy({ $0.facts == nil }) else {
             return "recover the newer data from the cluster: \(command)"
         }
@@ -147,10 +147,10 @@ extension ValidationReport {
     /// Returns a copy that lists this error first and uses its hint as every remedy, because no other remedy works until it is fixed.
     public func prefixed(by error: SlipwayError) -> ValidationReport {
         let remedy = error.hint ?? ""
-        let first = Problem(address: error.address.map { "\($0)" } ?? cluster, cause: error.cause, remedy: remedy)
+        let first = Problem(address: error.address ?? Address(.cluster, cluster), cause: error.cause, remedy: remedy)
         var report = replacingRemedies(with: remedy)
         report.isHealthy = false
-        report.conditions.insert(Condition(name: "store", summary: "", problems: [first]), at: 0)
+        report.conditions.insert(Condition(name: .store, summary: "", problems: [first]), at: 0)
         return report
     }
 }

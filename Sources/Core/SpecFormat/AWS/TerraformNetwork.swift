@@ -23,7 +23,7 @@ public enum TerraformNetwork {
         return text.filter { !$0.isEmpty }.joined(separator: "\n")
     }
 
-    private static func refusal(_ cluster: Cluster, _ cause: String, hint: String) -> SlipwayError {
+    private static func refusal(_ cluster: Cluster, _ cause: String, hint: Advice) -> SlipwayError {
         SlipwayError(.usage, at: Address(.cluster, cluster.name), doing: "writing its network for Terraform", cause: cause, hint: hint)
     }
 

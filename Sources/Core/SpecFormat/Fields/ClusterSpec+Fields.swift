@@ -195,7 +195,7 @@ extension AccessSpec {
 }
 
 extension UserSpec {
-    fileprivate static func fields(of kind: String, _ example: String) -> [SpecField<UserSpec>] {
+    fileprivate static func fields(of kind: String, _ example: Advice) -> [SpecField<UserSpec>] {
         [
             SpecField("name", \.name, .text, required: "name: \(example)", "The \(kind), as the API's audit log shows it."),
             SpecField(

@@ -39,7 +39,7 @@ enum FieldNames {
     ]
 
     /// Returns a suggestion for an unknown `key` in a mapping that only allows the `known` keys.
-    static func suggestion(forUnknown key: String, known: [String]) -> String {
+    static func suggestion(forUnknown key: String, known: [String]) -> Advice {
         if let near = Suggestion.nearest(to: key, among: known) { return "did you mean '\(near)'?" }
         let folded = key.lowercased().filter { $0.isLetter || $0.isNumber }
         if let meant = synonyms[folded], known.contains(meant) { return "did you mean '\(meant)'?" }

@@ -42,7 +42,7 @@ extension ManifestSpec {
         return TerminalText.clean("chart \(chart)" + (settings.version.map { " \($0)" } ?? ""))
     }
 
-    private static func hexadecimal(_ digits: Int, _ problem: String, _ suggestion: String) -> SpecValueFormat<String> {
+    private static func hexadecimal(_ digits: Int, _ problem: String, _ suggestion: Advice) -> SpecValueFormat<String> {
         .text(
             like: "^[0-9a-f]{\(digits)}$", accepted: { $0.utf8.count == digits && $0.utf8.allSatisfy("0123456789abcdef".utf8.contains) },
             explain: { _ in SpecTextProblem(problem, suggestion) })

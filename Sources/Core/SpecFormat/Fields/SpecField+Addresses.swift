@@ -5,7 +5,7 @@ extension SpecField {
     /// Creates a list field whose items are mappings, or just the value of their first field. An empty list differs from a missing one.
     /// - Parameter example: an example of the first field's value.
     static func addresses<Item: Sendable>(
-        _ key: String, _ path: any WritableKeyPath<Root, [Item]?> & Sendable, blank: Item, _ fields: [SpecField<Item>], example: String,
+        _ key: String, _ path: any WritableKeyPath<Root, [Item]?> & Sendable, blank: Item, _ fields: [SpecField<Item>], example: Advice,
         written: @escaping @Sendable ([Item]) -> SpecValue
     ) -> SpecField<Root> {
         let outlines = fields.map(\.outline)

@@ -15,7 +15,7 @@ struct SpecField<Root: Sendable>: Sendable {
 struct FieldOutline: Sendable {
     var key: String
     /// The suggestion to show if the field is missing, or nil if it is optional.
-    var remedy: String?
+    var remedy: Advice?
     /// The JSON Schema of the value, for editors.
     var schema: JSONValue
     /// The fields of its mapping, or of each mapping in its list.
@@ -28,7 +28,7 @@ extension SpecField {
     /// - Parameter remedy: the suggestion to show if the field is missing, or nil if it has a default.
     /// - Parameter isWritten: whether to include the field in the output.
     init<Value: Sendable>(
-        _ key: String, _ path: any WritableKeyPath<Root, Value> & Sendable, _ form: SpecValueFormat<Value>, required remedy: String? = nil,
+        _ key: String, _ path: any WritableKeyPath<Root, Value> & Sendable, _ form: SpecValueFormat<Value>, required remedy: Advice? = nil,
         where isWritten: @escaping @Sendable (Value, CloudProvider) -> Bool = { _, _ in true }, _ description: String
     ) {
         outline = FieldOutline(key: key, remedy: remedy, schema: form.schema(description))
@@ -65,8 +65,8 @@ extension SpecField {
 
     /// Creates a mapping field.
     init<Part>(
-        _ key: String, _ path: any WritableKeyPath<Root, Part> & Sendable, _ fields: [SpecField<Part>], required remedy: String? = nil,
-        example: String
+        _ key: String, _ path: any WritableKeyPath<Root, Part> & Sendable, _ fields: [SpecField<Part>], required remedy: Advice? = nil,
+        example: Advice
     ) {
         outline = FieldOutline(
             key: key, remedy: remedy, schema: SchemaBuilder.mapping(fields.map(\.outline)), fields: fields.map(\.outline))
@@ -80,7 +80,7 @@ extension SpecField {
     /// Creates an optional mapping field.
     /// - Parameter blank: the initial value, before any field is read.
     init<Part>(
-        _ key: String, _ path: any WritableKeyPath<Root, Part?> & Sendable, blank: Part, _ fields: [SpecField<Part>], example: String
+        _ key: String, _ path: any WritableKeyPath<Root, Part?> & Sendable, blank: Part, _ fields: [SpecField<Part>], example: Advice
     ) {
         outline = FieldOutline(key: key, schema: SchemaBuilder.mapping(fields.map(\.outline)), fields: fields.map(\.outline))
         read = { reader, entry, root in
@@ -97,7 +97,7 @@ extension SpecField {
     /// - Parameter summary: returns a short summary of an item.
     init<Item>(
         _ key: String, listOf path: any WritableKeyPath<Root, [Item]> & Sendable, blank: Item, _ fields: [SpecField<Item>],
-        name: any KeyPath<Item, String> & Sendable, summary: @escaping @Sendable (Item) -> String, example: String
+        name: any KeyPath<Item, String> & Sendable, summary: @escaping @Sendable (Item) -> String, example: Advice
     ) {
         outline = .list(key, fields.map(\.outline))
         read = { reader, entry, root in
@@ -116,7 +116,7 @@ extension SpecField {
     /// - Parameter placeholderComment: a comment to write in place of a missing list. If nil, the field is omitted.
     init<Item>(
         _ key: String, listOf path: any WritableKeyPath<Root, [Item]?> & Sendable, blank: Item, _ fields: [SpecField<Item>],
-        name: any KeyPath<Item, String> & Sendable, summary: @escaping @Sendable (Item) -> String, example: String,
+        name: any KeyPath<Item, String> & Sendable, summary: @escaping @Sendable (Item) -> String, example: Advice,
         without placeholderComment: String?
     ) {
         let list = SpecField<ListBox<Item>>(key, listOf: \.items, blank: blank, fields, name: name, summary: summary, example: example)
@@ -125,7 +125,7 @@ extension SpecField {
 
     /// Creates a list of mappings without names.
     init<Item: CustomStringConvertible>(
-        _ key: String, listOf path: any WritableKeyPath<Root, [Item]> & Sendable, blank: Item, _ fields: [SpecField<Item>], example: String
+        _ key: String, listOf path: any WritableKeyPath<Root, [Item]> & Sendable, blank: Item, _ fields: [SpecField<Item>], example: Advice
     ) {
         outline = .list(key, fields.map(\.outline))
         read = { reader, entry, root in
@@ -142,7 +142,7 @@ extension SpecField {
 
     /// Creates an optional list of mappings without names. An empty list differs from a missing one.
     init<Item: CustomStringConvertible>(
-        _ key: String, listOf path: any WritableKeyPath<Root, [Item]?> & Sendable, blank: Item, _ fields: [SpecField<Item>], example: String
+        _ key: String, listOf path: any WritableKeyPath<Root, [Item]?> & Sendable, blank: Item, _ fields: [SpecField<Item>], example: Advice
     ) {
         let list = SpecField<ListBox<Item>>(key, listOf: \.items, blank: blank, fields, example: example)
         self.init(optional: list, at: path, without: nil)
@@ -194,7 +194,7 @@ extension FieldOutline {
 
 extension SpecReader {
     /// Reads a mapping's fields into `root`. Returns false if the entry is not a mapping.
-    mutating func read<Root>(_ fields: [SpecField<Root>], of entry: Entry, example: String?, into root: inout Root) -> Bool {
+    mutating func read<Root>(_ fields: [SpecField<Root>], of entry: Entry, example: Advice?, into root: inout Root) -> Bool {
         guard let found = mapping(entry, known: fields.map(\.key), example: example) else { return false }
         for field in fields {
             let value: Entry? =
@@ -207,7 +207,7 @@ extension SpecReader {
     }
 
     /// Reads a list of mappings. An unreadable item stays blank, so that the other items keep their indices.
-    fileprivate mutating func items<Item>(_ fields: [SpecField<Item>], of entry: Entry, blank: Item, example: String) -> [Item]? {
+    fileprivate mutating func items<Item>(_ fields: [SpecField<Item>], of entry: Entry, blank: Item, example: Advice) -> [Item]? {
         guard let entries = list(entry, example: "\(entry.path.lastField ?? ""): [\(example)]") else { return nil }
         record(valueAt: entry.path)
         return entries.map { entry in

@@ -15,7 +15,7 @@ extension SpecRules {
     private mutating func checkFloatingAddress(_ settings: HostsCloudSpec) {
         guard let address = settings.floatingAddress else { return }
         let path = FieldPath.hostsSettings.field("floatingAddress")
-        let advice = "a free address on the control plane's LAN, outside the range of its DHCP server"
+        let advice: Advice = "a free address on the control plane's LAN, outside the range of its DHCP server"
         if hostAddresses.contains(address) { error(path, "\(address) is the address of a host", advice) }
         for own in clusterRanges where own.range.contains(address) {
             error(path, "\(address) is in the range for \(own.what), \(own.range)", advice, related: [own.path])
@@ -41,7 +41,7 @@ extension SpecRules {
                 .addons.index(index).field("name"), "on hosts, the add-on '\(AddonSpec.loadBalancer)' needs addresses to hand out",
                 "set \(path), for example to 192.168.1.240-192.168.1.250")
         }
-        let advice = "free addresses on the hosts' LAN, outside the range of its DHCP server"
+        let advice: Advice = "free addresses on the hosts' LAN, outside the range of its DHCP server"
         if let taken = hostAddresses.first(where: range.contains) { error(path, "the range contains the host \(taken)", advice) }
         if let floating = settings.floatingAddress, range.contains(floating) {
             error(path, "the range contains the floating address \(floating)", advice)

@@ -45,7 +45,7 @@ extension SpecRules {
         return lists
     }
 
-    private static let swapAdvice = "leave it out; to swap a host, list the new one and remove the old line"
+    private static let swapAdvice: Advice = "leave it out; to swap a host, list the new one and remove the old line"
 
     private mutating func checkHostSettings() {
         if spec.network.egress == false {

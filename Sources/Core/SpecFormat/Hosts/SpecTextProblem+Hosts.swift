@@ -17,7 +17,7 @@ extension SpecTextProblem {
 
     /// Returns a problem if the address can't belong to a single host.
     static func unreachable(_ address: IPv4Address) -> SpecTextProblem? {
-        let advice = "the address of one host"
+        let advice: Advice = "the address of one host"
         if address.rawValue == 0 { return SpecTextProblem("\(address) is not a host address", advice) }
         if address.rawValue == UInt32.max { return SpecTextProblem("\(address) is the broadcast address", advice) }
         if address.rawValue >> 28 == 0xE { return SpecTextProblem("\(address) is a multicast address", advice) }

@@ -22,14 +22,14 @@ extension Diagnostic {
             let number = String(line)
             lines.append(trimmingEnd("\(String(repeating: " ", count: max(0, 5 - number.count)))\(number) | \(excerpt.text)"))
             var caret = gutter + String(repeating: " ", count: excerpt.caret) + paint.green("^")
-            if let text = suggestion, gutter.count + excerpt.caret + 2 + TerminalText.width(text) <= width {
+            if let text = suggestion?.text, gutter.count + excerpt.caret + 2 + TerminalText.width(text) <= width {
                 caret += " " + paint.green(text)
                 suggestion = nil
             }
             lines.append(caret)
         }
         if let suggestion {
-            lines += wrap(suggestion, width: max(20, width - gutter.count)).split(separator: "\n").enumerated().map {
+            lines += wrap(suggestion.text, width: max(20, width - gutter.count)).split(separator: "\n").enumerated().map {
                 ($0.offset == 0 ? "      = " : "        ") + paint.green(String($0.element))
             }
         }

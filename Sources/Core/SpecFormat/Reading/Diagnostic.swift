@@ -21,10 +21,10 @@ public struct Diagnostic: Codable, Sendable, Equatable {
     /// The offending line. Nil if there is none, or if it may contain a secret.
     public var sourceLine: String?
     /// A suggested fix.
-    public var suggestion: String?
+    public var suggestion: Advice?
 
     public init(
-        _ severity: Severity, path: String, message: String, suggestion: String? = nil, file: String? = nil, line: Int? = nil,
+        _ severity: Severity, path: String, message: String, suggestion: Advice? = nil, file: String? = nil, line: Int? = nil,
         column: Int? = nil, flag: String? = nil, sourceLine: String? = nil
     ) {
         self.severity = severity

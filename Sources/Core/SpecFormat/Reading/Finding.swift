@@ -8,7 +8,7 @@ struct Finding {
     /// An exact position that overrides the path's.
     var mark: SourceMark?
     var message: String
-    var suggestion: String?
+    var suggestion: Advice?
     /// Other fields that the finding depends on. If one of them was unreadable, the finding is about a placeholder and is dropped.
     var related: [FieldPath] = []
     /// Whether the problem is in the key rather than the value.

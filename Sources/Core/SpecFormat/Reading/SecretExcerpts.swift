@@ -10,8 +10,8 @@ enum SecretExcerpts {
         var names = Set(texts.filter { mayHaveSecretManifests($0.text) }.map(\.name))
         if texts.contains(where: { marksSecret($0.text) }) {
             names.formUnion(texts.filter { $0.text.contains("content") }.map(\.name))
-            // An unknown key in a file's entry may be a misspelling of `content`.
-            for diagnostic in diagnostics where diagnostic.path.contains(".files[") && diagnostic.message.hasPrefix("unknown key") {
+            // A mistake in a file's entry may be a misspelling of `content`.
+            for diagnostic in diagnostics where diagnostic.path.contains(".files[") {
                 if let file = diagnostic.file { names.insert(file) }
             }
         }

@@ -32,7 +32,7 @@ struct SpecDocument {
             throw SpecDiagnostics([
                 Diagnostic(
                     .error, path: "", message: "the file holds no cluster: it is empty",
-                    suggestion: "slipway create cluster NAME --cloud local --dry-run -o yaml prints one to begin with", file: file)
+                    suggestion: "\(slipway: "create cluster NAME --cloud local --dry-run -o yaml") prints one to begin with", file: file)
             ])
         }
         guard documents.count == 1 else {
@@ -57,7 +57,7 @@ struct SpecDocument {
     }
 
     private static func diagnostics(
-        _ problems: [(message: String, mark: SourceMark?, suggestion: String?)], _ source: SpecText, _ file: String
+        _ problems: [(message: String, mark: SourceMark?, suggestion: Advice?)], _ source: SpecText, _ file: String
     ) -> SpecDiagnostics {
         let locator = FindingLocator(file: file, lines: source.lines)
         return SpecDiagnostics(

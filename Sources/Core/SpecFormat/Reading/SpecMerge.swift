@@ -111,7 +111,7 @@ struct SpecMerge {
         mapping.first { $0.key.scalar?.string == key }?.value
     }
 
-    private mutating func report(_ node: Node, _ message: String, _ suggestion: String) {
+    private mutating func report(_ node: Node, _ message: String, _ suggestion: Advice) {
         findings.append(Finding(path: .root, mark: SpecReader.mark(node), message: message, suggestion: suggestion))
     }
 }

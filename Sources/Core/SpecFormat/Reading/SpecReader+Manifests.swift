@@ -46,7 +46,7 @@ extension SpecReader {
         "repository", "version", "sha256", "release", "values", "valuesFiles", "certificatesRevision", "secretsRevision",
     ]
 
-    private mutating func refuse(_ fields: [String], in entry: FieldPath, _ message: String, _ suggestion: String) {
+    private mutating func refuse(_ fields: [String], in entry: FieldPath, _ message: String, _ suggestion: Advice) {
         for field in fields where values.contains(entry.field(field)) { report(entry.field(field), message, suggestion: suggestion) }
     }
 
@@ -85,7 +85,7 @@ extension SpecReader {
                     suggestion: "name it in 'chart' instead")
             } else if text.isOutside {
                 let message = "\(TerminalText.quoted(text.name)) is outside the spec's folder"
-                let suggestion = "move it there, or name it in a second -f file next to it"
+                let suggestion: Advice = "move it there, or name it in a second -f file next to it"
                 if isStored { report(field, message, suggestion: suggestion) } else { warn(field, message, suggestion: suggestion) }
             }
         }

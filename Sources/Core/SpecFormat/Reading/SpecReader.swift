@@ -36,7 +36,7 @@ struct SpecReader {
 
     /// Records an error. With `unreadable`, the field's value is also marked as unreadable.
     mutating func report(
-        _ path: FieldPath, _ message: String, suggestion: String? = nil, at mark: SourceMark? = nil, unreadable isLost: Bool = true
+        _ path: FieldPath, _ message: String, suggestion: Advice? = nil, at mark: SourceMark? = nil, unreadable isLost: Bool = true
     ) {
         findings.append(Finding(path: path, mark: mark, message: message, suggestion: suggestion))
         if isLost { unreadable.append(path) }
@@ -48,7 +48,7 @@ struct SpecReader {
         report(path, "\(TerminalText.quoted(file)): \(error?.cause ?? "the file cannot be read")", suggestion: error?.hint)
     }
 
-    mutating func warn(_ path: FieldPath, _ message: String, suggestion: String) {
+    mutating func warn(_ path: FieldPath, _ message: String, suggestion: Advice) {
         findings.append(Finding(severity: .warning, path: path, message: message, suggestion: suggestion))
     }
 
@@ -56,7 +56,7 @@ struct SpecReader {
 
     mutating func record(_ piece: ManifestSourceFile, in path: FieldPath) { pieces[path, default: []].append(piece) }
 
-    private mutating func wrongType(_ entry: Entry, expected: String, suggestion: String? = nil) {
+    private mutating func wrongType(_ entry: Entry, expected: String, suggestion: Advice? = nil) {
         // A chart's values may hold passwords.
         if entry.path.lastField == "values", entry.path.components.contains(.field("manifests")), entry.node.scalar != nil,
             !Self.isNull(entry.node)
@@ -97,7 +97,7 @@ struct SpecReader {
 
     /// Returns the entries of a mapping, and reports keys that aren't in `known`. Entries without a value are omitted, so they get their
     /// default.
-    mutating func mapping(_ entry: Entry, known: [String], example: String? = nil) -> Fields? {
+    mutating func mapping(_ entry: Entry, known: [String], example: Advice? = nil) -> Fields? {
         guard let pairs = pairs(of: entry, example: example) else { return nil }
         let isSecretFile =
             known.contains("secretVersion") && pairs.contains(where: { $0.name == "secret" })
@@ -165,7 +165,7 @@ struct SpecReader {
         }
     }
 
-    private mutating func pairs(of entry: Entry, example: String? = nil) -> [(name: String, key: SourceMark?, node: Node)]? {
+    private mutating func pairs(of entry: Entry, example: Advice? = nil) -> [(name: String, key: SourceMark?, node: Node)]? {
         guard let mapping = entry.node.mapping else {
             wrongType(entry, expected: "a mapping", suggestion: example)
             return nil
@@ -200,7 +200,7 @@ struct SpecReader {
     }
 
     /// Returns the field, or reports that it is missing.
-    mutating func required(_ fields: Fields, _ name: String, in parent: Entry, suggestion: String) -> Entry? {
+    mutating func required(_ fields: Fields, _ name: String, in parent: Entry, suggestion: Advice) -> Entry? {
         if let entry = fields[name] { return entry }
         let path = parent.path.field(name)
         let isEmpty = marks[path] != nil
@@ -210,7 +210,7 @@ struct SpecReader {
 
     // MARK: Lists
 
-    mutating func list(_ entry: Entry, example: String? = nil) -> [Entry]? {
+    mutating func list(_ entry: Entry, example: Advice? = nil) -> [Entry]? {
         guard let sequence = entry.node.sequence else {
             var suggestion = example
             if let scalar = entry.node.scalar, example == nil {
@@ -271,7 +271,7 @@ struct SpecReader {
             }
             return number
         }
-        var suggestion: String?
+        var suggestion: Advice?
         if isDecimal, let number = Int(text) {
             suggestion = "write \(number): a leading zero means an octal number to YAML"
         } else if let number = Double(text), number == number.rounded(), abs(number) < 1_000_000 {
@@ -293,10 +293,10 @@ struct SpecReader {
             if ["false", "False", "FALSE"].contains(scalar.string) { return false }
         }
         let quotes = scalar.style == .plain ? "" : " without quotes"
-        let suggestion: String? =
+        let suggestion: Advice? =
             switch scalar.string.lowercased() {
-            case "true", "yes", "on", "y", "1": "write true" + quotes
-            case "false", "no", "off", "n", "0": "write false" + quotes
+            case "true", "yes", "on", "y", "1": "write true\(quotes)"
+            case "false", "no", "off", "n", "0": "write false\(quotes)"
             default: nil
             }
         wrongType(entry, expected: "true or false", suggestion: suggestion)

@@ -3,9 +3,9 @@ import ClusterModel
 /// The reason why a text is not a valid value, and a suggested fix.
 struct SpecTextProblem: Sendable {
     var message: String
-    var suggestion: String?
+    var suggestion: Advice?
 
-    init(_ message: String, _ suggestion: String? = nil) {
+    init(_ message: String, _ suggestion: Advice? = nil) {
         self.message = message
         self.suggestion = suggestion
     }
@@ -83,6 +83,6 @@ struct SpecTextProblem: Sendable {
         if let near = Suggestion.nearest(to: text, among: known) {
             return SpecTextProblem("unknown \(what) \(quoted)", "did you mean '\(near)'?")
         }
-        return SpecTextProblem("unknown \(what) \(quoted)", Suggestion.choice(known))
+        return SpecTextProblem("unknown \(what) \(quoted)", "\(Suggestion.choice(known))")
     }
 }

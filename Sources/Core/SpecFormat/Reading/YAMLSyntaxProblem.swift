@@ -46,8 +46,8 @@ enum YAMLSyntaxProblem {
         }
     }
 
-    private static func suggestion(for message: String) -> String? {
-        let table = [
+    private static func suggestion(for message: String) -> Advice? {
+        let table: [(String, Advice)] = [
             ("mapping values are not allowed", "put the value in quotes if it holds ': ', or check the indentation"),
             ("did not find expected key", "keys of one mapping begin in the same column"),
             ("could not find expected ':'", "a key is followed by ': ' and its value"),

@@ -10,7 +10,7 @@ enum AssetSourceText {
 
     /// Returns the problem with a source, or nil if it is valid.
     static func problem(_ source: String) -> SpecTextProblem? {
-        let choices = "'official', an absolute directory or an https URL"
+        let choices: Advice = "'official', an absolute directory or an https URL"
         if source == AssetsSpec.official { return nil }
         if source.isEmpty { return SpecTextProblem("the source of assets is empty", choices) }
         if source.unicodeScalars.contains(where: { $0.value < 0x20 || $0.value == 0x7F }) {

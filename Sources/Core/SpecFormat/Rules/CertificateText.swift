@@ -1,3 +1,4 @@
+import ClusterModel
 import Foundation
 
 /// Checks PEM certificates as far as their encoding, which is what pasting damages.
@@ -6,7 +7,7 @@ enum CertificateText {
     private static let end = "-----END CERTIFICATE-----"
 
     static func problem(_ text: String) -> SpecTextProblem? {
-        let advice = "the text of the .crt or .pem file, after a |"
+        let advice: Advice = "the text of the .crt or .pem file, after a |"
         guard text.contains(begin) else { return SpecTextProblem("this is not a PEM certificate", advice) }
         var body: String?
         var count = 0

@@ -21,13 +21,13 @@ enum ChartReference {
                 return ("chart", SpecTextProblem("this is not a chart in a registry", "write oci://HOST/PATH, and put its tag in version"))
             }
         } else if chart.contains("://"), !isWebAddress(chart) || chart.firstMatch(of: /#sha256=[0-9a-fA-F]{64}$/) == nil {
-            let suggestion = "write https://HOST/PATH#sha256=DIGEST, with the digest from: curl -fsSL URL | sha256sum"
+            let suggestion: Advice = "write https://HOST/PATH#sha256=DIGEST, with the digest from: curl -fsSL URL | sha256sum"
             return ("chart", SpecTextProblem("the URL needs a digest, because the file behind it could change", suggestion))
         }
         guard settings.isPulled else {
             guard settings.version != nil || settings.sha256 != nil else { return nil }
             if settings.version != nil, !chart.hasSuffix(".tgz"), let match = chart.wholeMatch(of: /[A-Za-z0-9_-]+\/([A-Za-z0-9._-]+)/) {
-                let suggestion = "write chart: \(match.1), and put the URL in repository; for a folder, leave out version"
+                let suggestion: Advice = "write chart: \(match.1), and put the URL in repository; for a folder, leave out version"
                 return ("chart", SpecTextProblem("the names from 'helm repo add' aren't known here", suggestion))
             }
             let field = settings.version == nil ? "sha256" : "version"

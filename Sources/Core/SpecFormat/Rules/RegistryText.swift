@@ -4,7 +4,7 @@ import ClusterModel
 enum RegistryText {
     static func problem(name: String) -> SpecTextProblem? {
         if name == RegistrySpec.others { return nil }
-        let example = "for example docker.io or registry.example.com:5000"
+        let example: Advice = "for example docker.io or registry.example.com:5000"
         if name.contains("/") {
             let host = name.split(separator: "/", omittingEmptySubsequences: true).first { !$0.hasSuffix(":") }
             return SpecTextProblem(
@@ -19,7 +19,7 @@ enum RegistryText {
     }
 
     static func problem(mirror: String) -> SpecTextProblem? {
-        let example = "for example https://mirror.example.com:5000"
+        let example: Advice = "for example https://mirror.example.com:5000"
         if AssetSourceText.mayHoldSecret(mirror) {
             return SpecTextProblem(
                 "the URL contains a user or a password, and secrets do not belong in a spec",

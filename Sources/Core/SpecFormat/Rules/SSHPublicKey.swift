@@ -17,7 +17,7 @@ enum SSHPublicKey {
 
     /// Returns the problem with a line, or nil if it is valid.
     static func problem(_ text: String) -> SpecTextProblem? {
-        let example = "for example 'ssh-ed25519 AAAA... me@example.com'"
+        let example: Advice = "for example 'ssh-ed25519 AAAA... me@example.com'"
         if mayHoldSecret(text) {
             return SpecTextProblem("this is a private key: it does not belong in a spec", "the content of the .pub file beside it")
         }

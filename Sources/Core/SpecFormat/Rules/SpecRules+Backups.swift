@@ -20,7 +20,7 @@ extension SpecRules {
             guard !spec.cloud.provider.traits.machinesHaveRoles, backups.endpoint == nil else { return }
             error(
                 .backups.field("store"), "outside AWS, machines cannot log in to \(folder.url) without an access key",
-                "set backups.endpoint to the URL of its server, then store an access key: slipway login backups NAME")
+                "set backups.endpoint to the URL of its server, then store an access key: \(slipway: "login backups NAME")")
         } catch {
             self.error(.backups.field("store"), error.cause, "a folder of a bucket, for example s3://my-backups/slipway")
         }
@@ -29,7 +29,8 @@ extension SpecRules {
     private mutating func checkEndpoint(of backups: BackupSpec) {
         if let login = backups.login, !RegistrySpec.isLogin(login) {
             error(
-                .backups.field("login"), "this is not the id of a stored access key", "leave it out, and run: slipway login backups NAME",
+                .backups.field("login"), "this is not the id of a stored access key",
+                "leave it out, and run: \(slipway: "login backups NAME")",
                 hidesSource: true)
         }
         guard let endpoint = backups.endpoint else {

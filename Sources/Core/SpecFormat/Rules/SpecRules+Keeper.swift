@@ -8,7 +8,7 @@ extension SpecRules {
         checkAutoscalerFlags()
         guard let keeper = spec.keeper else { return }
         guard !cloud.sharesHost else {
-            error(.keeper, "local machines cannot repair each other", "leave it out, and run slipway serve on their host")
+            error(.keeper, "local machines cannot repair each other", "leave it out, and run \(slipway: "serve") on their host")
             return
         }
         if let package = keeper.package, !Self.isPackage(package) {
@@ -24,7 +24,7 @@ extension SpecRules {
         if keeper.folder == nil {
             error(
                 .keeper.field("store"), "machines can only share a store in a bucket",
-                "s3://BUCKET/PREFIX; slipway state move moves a cluster there")
+                "s3://BUCKET/PREFIX; \(slipway: "state move") moves a cluster there")
         }
         if cloud.machinesHaveRoles {
             checkKeeperWithRole(keeper)
@@ -96,7 +96,7 @@ extension SpecRules {
         if (keeper.kmsKey ?? "").wholeMatch(of: /arn:aws[a-z-]*:kms:[a-z0-9-]+:[0-9]{12}:key\/[A-Za-z0-9-]+/) == nil {
             error(
                 keeper.kmsKey == nil ? .keeper : .keeper.field("kmsKey"), "the keeper needs the ARN of the KMS key of the secrets",
-                "kmsKey: arn:aws:kms:REGION:ACCOUNT:key/ID; slipway state rotate-key --new-kms-key changes to one")
+                "kmsKey: arn:aws:kms:REGION:ACCOUNT:key/ID; \(slipway: "state rotate-key --new-kms-key") changes to one")
         }
         if spec.assets.isFolder {
             error(.keeper, "the keeper cannot read the folder of assets.source", "official, or a mirror's URL", related: [.assetsSource])

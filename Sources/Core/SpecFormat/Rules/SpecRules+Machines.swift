@@ -18,7 +18,7 @@ extension SpecRules {
         if createsMachines { checkZones(controlPlane.zones, at: .controlPlaneZones) }
         checkMachineNames(pool: MachineRole.controlPlanePool, zones: controlPlane.zones, at: .name)
         if count < 1 {
-            let example = cloud.listsHosts && controlPlane.hosts?.isEmpty == true ? "list its hosts, for example [10.0.0.11]" : "1"
+            let example: Advice = cloud.listsHosts && controlPlane.hosts?.isEmpty == true ? "list its hosts, for example [10.0.0.11]" : "1"
             error(countPath, "a cluster has at least one control plane node, not \(count)", example, related: [.controlPlaneZones])
         } else if count > Self.maximumControlPlaneNodes {
             error(

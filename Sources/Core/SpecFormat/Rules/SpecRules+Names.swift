@@ -87,7 +87,7 @@ extension SpecRules {
             return
         }
         guard !names.contains(type) else { return }
-        let suggestion =
+        let suggestion: Advice =
             Suggestion.nearest(to: type, among: names).map { "did you mean '\($0)'?" }
             ?? "the cloud offers \(names.joined(separator: ", "))"
         error(path, "unknown instance type \(TerminalText.quoted(type))", suggestion, related: [.provider])

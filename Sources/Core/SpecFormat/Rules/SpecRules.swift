@@ -48,12 +48,12 @@ struct SpecRules {
     }
 
     mutating func error(
-        _ path: FieldPath, _ message: String, _ suggestion: String? = nil, related: [FieldPath] = [], hidesSource: Bool = false
+        _ path: FieldPath, _ message: String, _ suggestion: Advice? = nil, related: [FieldPath] = [], hidesSource: Bool = false
     ) {
         findings.append(Finding(path: path, message: message, suggestion: suggestion, related: related, hidesSource: hidesSource))
     }
 
-    mutating func warning(_ path: FieldPath, _ message: String, _ suggestion: String? = nil, related: [FieldPath] = []) {
+    mutating func warning(_ path: FieldPath, _ message: String, _ suggestion: Advice? = nil, related: [FieldPath] = []) {
         findings.append(Finding(severity: .warning, path: path, message: message, suggestion: suggestion, related: related))
     }
 
@@ -73,8 +73,8 @@ struct SpecRules {
         for (index, addon) in (spec.addons ?? []).enumerated() {
             let path = FieldPath.addons.index(index).field("name")
             if !known.contains(addon.name) {
-                let suggestion =
-                    Suggestion.nearest(to: addon.name, among: known).map { "did you mean '\($0)'?" } ?? Suggestion.choice(known)
+                let suggestion: Advice =
+                    Suggestion.nearest(to: addon.name, among: known).map { "did you mean '\($0)'?" } ?? "\(Suggestion.choice(known))"
                 let place = !Addon.isOwn(addon.name) ? "" : " for the cloud \(provider.rawValue)"
                 error(path, "there is no add-on \(TerminalText.quoted(addon.name))\(place)", suggestion)
             } else if !seen.insert(addon.name).inserted {
@@ -106,13 +106,13 @@ struct SpecRules {
             if let login = registry.login, !RegistrySpec.isLogin(login) {
                 error(
                     path.field("login"), "this does not name a login, and a password does not belong in a spec",
-                    "take it out, and run slipway login registry \(cluster.name) \(registry.name)", hidesSource: true)
+                    "take it out, and run \(slipway: "login registry \(cluster.name) \(registry.name)")", hidesSource: true)
             }
             let isBesideMachines = registry.portOnHost != nil && spec.cloud.provider.traits.sharesHost
             if registry.isEmpty, !registry.name.isEmpty, !isBesideMachines {
                 error(
                     path, "the registry \(TerminalText.quoted(registry.name)) has no settings",
-                    "mirrors, or a certificateAuthority; for a password: slipway login registry")
+                    "mirrors, or a certificateAuthority; for a password: \(slipway: "login registry")")
             }
         }
     }

@@ -6,11 +6,11 @@ struct ReservedSetting {
     private var patterns: [String]
     var reason: String
     /// A supported way to get the same result, which the error suggests.
-    var alternative: String?
+    var alternative: Advice?
     /// The values that are safe after all.
     var allowed: [String]
 
-    private init(_ patterns: String, _ reason: String, instead alternative: String? = nil, allowing allowed: [String] = []) {
+    private init(_ patterns: String, _ reason: String, instead alternative: Advice? = nil, allowing allowed: [String] = []) {
         self.patterns = patterns.split(whereSeparator: \.isWhitespace).map(String.init)
         self.reason = reason
         self.alternative = alternative

@@ -6,7 +6,7 @@ extension SettingRules {
         /// The flag or field to correct. It is always one that the user set.
         public var name: String
         public var message: String
-        public var suggestion: String
+        public var suggestion: Advice
     }
 
     // MARK: Kubelet
@@ -104,7 +104,7 @@ extension SettingRules {
 
         func described(_ name: String) -> String { "\(name) (\(values[name] ?? "")\(given.contains(name) ? "" : " by default"))" }
 
-        mutating func add(_ name: String, _ predicate: String, _ suggestion: String) {
+        mutating func add(_ name: String, _ predicate: String, _ suggestion: Advice) {
             conflicts.append(Conflict(name: name, message: "\(name) \(predicate)", suggestion: suggestion))
         }
 

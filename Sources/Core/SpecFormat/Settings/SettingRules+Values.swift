@@ -28,7 +28,7 @@ extension SettingRules {
 
     func problem(value: JSONValue, ofKubeletField path: String) -> Problem? {
         if let choices = Self.kubeletChoices[path], let text = value.text { return problem(choice: text, of: path, among: choices) }
-        func firstMember(_ suggestion: String, isValid: (String) -> Bool) -> Problem? {
+        func firstMember(_ suggestion: Advice, isValid: (String) -> Bool) -> Problem? {
             value.members.sorted { $0.key < $1.key }.first { !isValid($0.value.text ?? "") }
                 .map { invalid($0.value.text ?? "", of: "\(path).\(TerminalText.clean($0.key))", suggestion) }
         }
@@ -37,7 +37,8 @@ extension SettingRules {
         case "kubeReserved", "systemReserved":
             let resources = ["cpu", "memory", "ephemeral-storage", "pid"]
             if !acceptsUnknownNames, let other = value.members.keys.sorted().first(where: { !resources.contains($0) }) {
-                return Problem(message: "kubelet can't reserve \(TerminalText.quoted(other))", suggestion: Suggestion.choice(resources))
+                return Problem(
+                    message: "kubelet can't reserve \(TerminalText.quoted(other))", suggestion: "\(Suggestion.choice(resources))")
             }
             return firstMember("a quantity, such as 100m, 512Mi or 1G", isValid: Self.isQuantity)
         case "evictionHard", "evictionSoft", "evictionMinimumReclaim":
@@ -59,10 +60,10 @@ extension SettingRules {
     private func problem(choice: String, of name: String, among choices: [String]) -> Problem? {
         guard !choice.isEmpty, !choices.contains(choice) else { return nil }
         if acceptsUnknownNames, !choices.contains(where: { $0.lowercased() == choice.lowercased() }) { return nil }
-        return invalid(choice, of: name, Suggestion.choice(choices))
+        return invalid(choice, of: name, "\(Suggestion.choice(choices))")
     }
 
-    private func invalid(_ value: String, of name: String, _ suggestion: String) -> Problem {
+    private func invalid(_ value: String, of name: String, _ suggestion: Advice) -> Problem {
         Problem(message: "\(TerminalText.quoted(value)) is not a valid value of \(name)", suggestion: suggestion)
     }
 

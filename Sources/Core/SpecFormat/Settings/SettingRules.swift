@@ -6,7 +6,7 @@ public struct SettingRules: Sendable {
     /// Why a setting is refused.
     public struct Problem: Sendable, Equatable {
         public var message: String
-        public var suggestion: String?
+        public var suggestion: Advice?
         /// Whether Slipway reserves the setting, as opposed to it being unknown or malformed.
         public var isReserved = false
     }
@@ -55,7 +55,7 @@ public struct SettingRules: Sendable {
             return Problem(message: "kube-proxy ignores \(name) when it has a configuration file", suggestion: "leave it out")
         }
         guard flag.configuration(value) == nil else { return nil }
-        return Problem(message: "\(TerminalText.quoted(value)) is not a valid value of \(name)", suggestion: flag.kind.rawValue)
+        return Problem(message: "\(TerminalText.quoted(value)) is not a valid value of \(name)", suggestion: "\(flag.kind.rawValue)")
     }
 
     /// Refuses alpha and beta APIs that the release has dropped, because the API server wouldn't start.
@@ -85,7 +85,7 @@ public struct SettingRules: Sendable {
         if OwnSettings.kubelet[path] == value { return nil }
         if let problem = reserved(path, value: nil, among: ReservedSetting.kubelet) { return problem }
         if let type = KubeletFieldType(field: path), !type.accepts(value) {
-            return Problem(message: "kubelet wouldn't start with this value of \(path)", suggestion: type.rawValue)
+            return Problem(message: "kubelet wouldn't start with this value of \(path)", suggestion: "\(type.rawValue)")
         }
         if let problem = problem(value: value, ofKubeletField: path) { return problem }
         let fields = names(in: "kubelet")
@@ -126,7 +126,7 @@ public struct SettingRules: Sendable {
 
     private func reserved(_ name: String, value: String?, among rules: [ReservedSetting]) -> Problem? {
         guard let rule = rules.first(where: { $0.matches(name) }), !rule.allowed.contains(value ?? "") else { return nil }
-        let allowed = rule.allowed.isEmpty ? "leave it out" : "use \(Suggestion.choice(rule.allowed))"
+        let allowed: Advice = rule.allowed.isEmpty ? "leave it out" : "use \(Suggestion.choice(rule.allowed))"
         return Problem(message: "\(name) can't be changed: \(rule.reason)", suggestion: rule.alternative ?? allowed, isReserved: true)
     }
 

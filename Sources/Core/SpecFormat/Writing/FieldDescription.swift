@@ -48,7 +48,7 @@ public struct FieldDescription: Encodable, Sendable {
             } else if mayBeItem, index < steps.count - 1 || names.isEmpty || path.hasSuffix("]") {
                 mayBeItem = false
             } else {
-                let hint = names.isEmpty ? "end the path at \(field.name)" : "it has: \(names.joined(separator: ", "))"
+                let hint: Advice = names.isEmpty ? "end the path at \(field.name)" : "it has: \(names.joined(separator: ", "))"
                 throw SpecEdit.refuse(
                     "\(field.name) has no field \(TerminalText.quoted(step))",
                     Suggestion.nearest(to: step, among: names).map { "did you mean \($0)?" } ?? hint)

@@ -86,7 +86,7 @@ public enum SpecEdit {
         return root
     }
 
-    static func refuse(_ cause: String, _ hint: String) -> SlipwayError {
+    static func refuse(_ cause: String, _ hint: Advice) -> SlipwayError {
         SlipwayError(.usage, doing: "reading the command line", cause: cause, hint: hint)
     }
 
@@ -128,11 +128,11 @@ public enum SpecEdit {
             }
         }
         guard components.count <= maximumPathLength else {
-            throw refuse("the path has more than \(maximumPathLength) parts", "slipway get spec NAME shows every field")
+            throw refuse("the path has more than \(maximumPathLength) parts", "\(slipway: "get spec NAME") shows every field")
         }
         guard !components.isEmpty, !components.contains("") else {
             throw refuse(
-                "'\(path)' is not a valid spec path", "for example spec.pools[nodes].count; slipway get spec NAME shows every field")
+                "'\(path)' is not a valid spec path", "for example spec.pools[nodes].count; \(slipway: "get spec NAME") shows every field")
         }
         // A diff writes an eviction signal such as memory.available without brackets.
         if let field = components.dropLast(2).last, field.hasPrefix("eviction"), components.dropLast(3).last == "kubelet" {
@@ -173,7 +173,7 @@ public enum SpecEdit {
                     "\(place) has no '\(step)'",
                     known.isEmpty
                         ? "set the whole list, for example \(place)=[a, b]"
-                        : "the list has \(Suggestion.choice(known)); \(place.hasSuffix("pools") ? "slipway create pool NAME POOL adds one" : "slipway edit cluster NAME adds and removes")"
+                        : "the list has \(Suggestion.choice(known)); \(place.hasSuffix("pools") ? "\(slipway: "create pool NAME POOL") adds one" : "\(slipway: "edit cluster NAME") adds and removes")"
                 )
             }
             if rest.isEmpty, SpecReader.isNull(value), ["spec.addons", "spec.manifests"].contains(place) {

@@ -38,7 +38,7 @@ extension ClusterFolder {
     private func refusal(_ damage: StateDamage, _ document: StateDocument?, _ files: FileSystem, _ name: String) -> SlipwayError {
         let cause: String
         let backup = newestGoodBackup(files)
-        var hint =
+        var hint: Advice =
             backup.map { "the newest good backup is \($0.path) (serial \($0.serial))" }
             ?? "there is no good backup: move state.json and journal.jsonl away, and add --recover, which rebuilds the state from the cluster itself"
         switch damage {

@@ -67,7 +67,7 @@ extension FileStateStore {
     public func breakLock(_ cluster: String, id: String) async throws -> BrokenLock {
         let folder = try folder(cluster)
         return try await BlockingWork.run {
-            func refusal(_ cause: String, _ hint: String) -> SlipwayError {
+            func refusal(_ cause: String, _ hint: Advice) -> SlipwayError {
                 SlipwayError(.refused, at: Address(.state, cluster), doing: "removing the lock", cause: cause, hint: hint)
             }
             guard let holder = FileLock.readOwner(folder, files) else {

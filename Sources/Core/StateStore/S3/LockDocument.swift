@@ -38,7 +38,7 @@ struct LockDocument: Codable, Sendable, Equatable {
     /// - Throws: `.refused` if a newer version wrote the object, or it isn't a lock document.
     init(_ bytes: [UInt8], cluster: String, key: String) throws {
         struct Version: Decodable { var formatVersion: Int }
-        func refusal(_ cause: String, _ hint: String) -> SlipwayError {
+        func refusal(_ cause: String, _ hint: Advice) -> SlipwayError {
             SlipwayError(.refused, at: Address(.state, cluster), doing: "reading the lock", cause: cause, hint: hint)
         }
         if let version = try? StateCoding.decode(Version.self, bytes), version.formatVersion > Self.formatVersion {

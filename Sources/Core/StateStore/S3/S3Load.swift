@@ -73,7 +73,7 @@ extension S3StateStore {
     /// Returns an error that describes the damage and points to earlier states.
     private func refusal(_ damage: StateDamage, _ key: String, whole serial: Int?, _ keys: ClusterKeys, _ name: String) -> SlipwayError {
         let cause: String
-        var hint = "earlier states are below \(url(keys.history))"
+        var hint: Advice = "earlier states are below \(url(keys.history))"
         switch damage {
         case .newer(let text):
             cause = text

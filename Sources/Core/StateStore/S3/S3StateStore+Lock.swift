@@ -123,7 +123,7 @@ extension S3StateStore {
     @discardableResult
     public func breakLock(_ cluster: String, id: String) async throws -> BrokenLock {
         let keys = try keys(cluster)
-        func failure(_ code: SlipwayError.Code, _ cause: String, _ hint: String? = nil) -> SlipwayError {
+        func failure(_ code: SlipwayError.Code, _ cause: String, _ hint: Advice? = nil) -> SlipwayError {
             SlipwayError(code, at: Address(.state, cluster), doing: "removing the lock", cause: cause, hint: hint)
         }
         var conditionFailures = ConditionFailures(cluster: cluster)

@@ -110,7 +110,7 @@ public struct KeyFile: Sendable, Equatable {
     }
 
     func missing(_ id: String) -> SlipwayError {
-        let findIt = "restore the key file from your backup, or specify it with --key-file"
+        let findIt: Advice = "restore the key file from your backup, or specify it with --key-file"
         var error = SlipwayError(
             .notFound, doing: "reading the key file", cause: "the key \(id) that encrypted the secrets is not here: \(path)",
             hint: "\(findIt); if no copy is left, move each cluster's secrets.enc out of the store, and add --recover --ssh-key FILE")
@@ -118,7 +118,7 @@ public struct KeyFile: Sendable, Equatable {
         return error
     }
 
-    private func refusal(_ cause: String, hint: String?) -> SlipwayError {
+    private func refusal(_ cause: String, hint: Advice?) -> SlipwayError {
         SlipwayError(.refused, doing: "reading the key file \(path)", cause: cause, hint: hint)
     }
 }

@@ -44,7 +44,7 @@ public enum PrivateFile {
         return bytes
     }
 
-    private static func problem(_ code: SlipwayError.Code, _ what: String, _ path: String, _ cause: String, _ hint: String) -> SlipwayError
+    private static func problem(_ code: SlipwayError.Code, _ what: String, _ path: String, _ cause: String, _ hint: Advice) -> SlipwayError
     {
         SlipwayError(code, doing: "reading the \(what) from \(path)", cause: cause, hint: hint)
     }
@@ -61,12 +61,12 @@ public enum PrivateFile {
 
     /// Reads a whole file or pipe, or returns nil if it doesn't exist. A pipe's permissions aren't checked. Blocks.
     /// - Parameter refuse: Called to throw an error if other users can read the file.
-    public static func contents(at path: String, refuse: (_ cause: String, _ hint: String) throws -> Void) throws -> [UInt8]? {
+    public static func contents(at path: String, refuse: (_ cause: String, _ hint: Advice) throws -> Void) throws -> [UInt8]? {
         try contents(at: path, .store, refuse: refuse)
     }
 
     static func contents(
-        at path: String, _ files: FileSystem, refuse: (_ cause: String, _ hint: String) throws -> Void
+        at path: String, _ files: FileSystem, refuse: (_ cause: String, _ hint: Advice) throws -> Void
     ) throws -> [UInt8]? {
         // Reopening a named pipe would wait for another writer. Skip regular files, which may have reused a deleted pipe's inode.
         var found = stat()
@@ -97,12 +97,12 @@ public enum PrivateFile {
     }
 
     /// Returns the problem with a file's mode, or nil if only its owner has access.
-    static func exposure(mode: UInt16, of path: String) -> (cause: String, hint: String)? {
+    static func exposure(mode: UInt16, of path: String) -> (cause: String, hint: Advice)? {
         guard mode & 0o077 != 0 else { return nil }
         return ("others may read it (mode \(String(mode & 0o777, radix: 8)))", "if no one has read it: \(command: "chmod 600 \(path)")")
     }
 
-    private static func check(_ status: FileStatus, _ path: String, refuse: (_ cause: String, _ hint: String) throws -> Void) throws {
+    private static func check(_ status: FileStatus, _ path: String, refuse: (_ cause: String, _ hint: Advice) throws -> Void) throws {
         if let (cause, hint) = exposure(mode: status.mode, of: path) { try refuse(cause, hint) }
         if status.owner != geteuid(), status.owner != 0, status.owner != SudoUser.current?.uid {
             try refuse("the file belongs to user \(status.owner)", "if you trust its content: chown it to yourself")

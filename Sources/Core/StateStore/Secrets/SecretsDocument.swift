@@ -101,7 +101,7 @@ struct SecretsDocument: Codable, Sendable {
     /// Returns whether the error reports a corrupt document.
     static func isDamage(_ error: SlipwayError) -> Bool { error.code == .refused && error.cause == damage }
 
-    private static func refusal(_ cluster: String, _ cause: String, hint: String) -> SlipwayError {
+    private static func refusal(_ cluster: String, _ cause: String, hint: Advice) -> SlipwayError {
         SlipwayError(.refused, at: Address(.secrets, cluster), doing: "opening the secrets", cause: cause, hint: hint)
     }
 }

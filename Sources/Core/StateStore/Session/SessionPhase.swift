@@ -32,7 +32,7 @@ enum SessionPhase {
         case .live:
             throw SlipwayError(
                 .exists, at: Address(.cluster, cluster), doing: doing, cause: "there is a cluster of that name",
-                hint: "slipway get cluster \(cluster)")
+                hint: "\(slipway: "get cluster \(cluster)")")
         case .removed, .released: throw misuse(doing, cluster: cluster)
         }
         guard state.name == cluster else { throw misuse("\(doing) of \(state.name)", cluster: cluster) }

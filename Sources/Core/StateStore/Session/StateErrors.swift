@@ -17,7 +17,7 @@ extension SlipwayError {
         SlipwayError(
             .notFound, at: Address(.state, cluster), doing: "reading the state",
             cause: "\(place) is missing, though \(traces.joined(separator: ", ")) of the cluster are here",
-            hint: "add --recover, as in slipway update cluster \(cluster) --recover: the state is rebuilt from the cluster itself"
+            hint: "add --recover, as in \(slipway: "update cluster \(cluster) --recover"): the state is rebuilt from the cluster itself"
                 + (backup.map { "; or copy \($0.place) (serial \($0.serial)) to \(place)" } ?? ""))
     }
 }
@@ -26,6 +26,6 @@ extension SlipwayError {
     static func noSuchRun(_ run: String, of cluster: String) -> SlipwayError {
         SlipwayError(
             .notFound, at: Address(.cluster, cluster), doing: "reading the log of run \(run)", cause: "there is no such run",
-            hint: "slipway get runs \(cluster)")
+            hint: "\(slipway: "get runs \(cluster)")")
     }
 }

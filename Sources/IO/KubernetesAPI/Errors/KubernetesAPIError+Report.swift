@@ -33,7 +33,7 @@ extension KubernetesAPIError {
         }
     }
 
-    private var hint: String? {
+    private var hint: Advice? {
         switch self {
         case .unreachable, .timedOut, .interrupted: "check that the control plane machines are running and reachable from this host"
         case .untrusted: "check that the clocks are correct and that the credentials belong to this cluster"

@@ -155,7 +155,7 @@ public struct GeneratedData {
     }
 
     private func refusal(_ unfit: [String: Kind]) -> SlipwayError {
-        let hint =
+        let hint: Advice =
             unfit.values.allSatisfy { $0 == .pem }
             ? "raise the entry's certificatesRevision to generate all of its certificates again, which keeps its passwords"
             : "set these fields in the chart's values; or raise the entry's secretsRevision, which also replaces its generated passwords"

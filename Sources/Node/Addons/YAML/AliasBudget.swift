@@ -8,7 +8,7 @@ public enum AliasBudget {
     /// The parser's own limit, which doesn't count what aliases add. Much deeper trees overflow the stack, even when they are released.
     static let maximumDepth = 1000
     public static let problem = "aliases expand the text to more than \(maximumBytes >> 20) MiB or \(maximumDepth) levels"
-    public static let advice = "write the values out"
+    public static let advice: Advice = "write the values out"
 
     /// Returns the position of the first alias if the expanded text would exceed a limit.
     /// - Throws: The errors of `YAMLNodes`.

@@ -1,3 +1,5 @@
+public import ClusterModel
+
 /// A Unicode lookalike of a YAML character. Web pages, chats and word processors put these into text that users copy.
 public struct PastedCharacter {
     let scalar: Unicode.Scalar
@@ -60,5 +62,5 @@ public struct PastedCharacter {
     }
 
     /// A suggestion that names the character and its column.
-    public var advice: String { "column \(column) holds \(title): type a plain character in its place" }
+    public var advice: Advice { "column \(column) holds \(title): type a plain character in its place" }
 }

@@ -1,4 +1,4 @@
-import ClusterModel
+public import ClusterModel
 import Yams
 
 /// An error for text that is invalid YAML or that Kubernetes can't represent.
@@ -6,16 +6,22 @@ public struct YAMLProblem: Error, Sendable, Equatable {
     public var message: String
     /// The 1-based line number.
     public var line: Int?
-    public var suggestion: String?
+    public var suggestion: Advice?
+    /// Whether the parser could not make sense of the text, as opposed to a text that exceeds a limit.
+    public var isSyntaxError = false
 
-    init(message: String, line: Int? = nil, suggestion: String? = nil) {
+    init(message: String, line: Int? = nil, suggestion: Advice? = nil) {
         self.message = message
         self.line = line
         self.suggestion = suggestion
     }
 
-    /// Whether the parser could not make sense of the text, as opposed to a text that exceeds a limit.
-    public var isSyntaxError: Bool { message.hasPrefix("not YAML") }
+    private init(syntax problem: String, line: Int? = nil) {
+        // The parser's own words for deep nesting name a C function.
+        isSyntaxError = !problem.contains("Maximum nesting")
+        message = isSyntaxError ? "not YAML: \(problem)" : "values are nested more than \(AliasBudget.maximumDepth) levels deep"
+        self.line = line
+    }
 
     public init(_ error: any Error) {
         switch error {
@@ -29,21 +35,16 @@ public struct YAMLProblem: Error, Sendable, Equatable {
                 .composer(let context, let problem, let mark, _):
                 // An unterminated construct fails at the end of the text, so report where it began.
                 let isOpen = problem.contains("unexpected end of stream")
-                self.init(message: Self.message(forParser: problem), line: isOpen ? context?.mark.line ?? mark.line : mark.line)
+                self.init(syntax: problem, line: isOpen ? context?.mark.line ?? mark.line : mark.line)
             case .reader(let problem, let offset, _, let text):
-                self.init(message: "not YAML: \(problem)", line: offset.map { text.prefix($0).count { $0.isNewline } + 1 })
-            default: self.init(message: "not YAML: \(error)")
+                self.init(syntax: problem, line: offset.map { text.prefix($0).count { $0.isNewline } + 1 })
+            default: self.init(syntax: "\(error)")
             }
         }
     }
 }
 
 extension YAMLProblem {
-    /// Returns the message for one of the parser's problems. Its own words for deep nesting name a C function.
-    private static func message(forParser problem: String) -> String {
-        problem.contains("Maximum nesting") ? "values are nested more than \(AliasBudget.maximumDepth) levels deep" : "not YAML: \(problem)"
-    }
-
     /// Names the cause of a syntax error in pasted text: a Markdown fence, a tab or a lookalike character.
     func explained(by text: String) -> YAMLProblem {
         let lines = text.split(omittingEmptySubsequences: false, whereSeparator: \.isNewline).map { String($0) }
@@ -57,7 +58,9 @@ extension YAMLProblem {
         }
         let own = PastedCharacter(in: failed).map { (line: line, character: $0) }
         guard let pasted = own ?? PastedCharacter.before(line: line, of: lines) else { return self }
-        return YAMLProblem(message: message, line: pasted.line, suggestion: pasted.character.advice)
+        var problem = self
+        (problem.line, problem.suggestion) = (pasted.line, pasted.character.advice)
+        return problem
     }
 }
 

@@ -66,7 +66,7 @@ public struct RecoveryBundle: Sendable, Equatable {
     /// - Throws: A `SlipwayError` that never quotes the content.
     public init(_ bytes: Secret) throws {
         struct Version: Decodable { var formatVersion: Int }
-        func failure(_ cause: String, _ hint: String? = nil) -> SlipwayError {
+        func failure(_ cause: String, _ hint: Advice? = nil) -> SlipwayError {
             SlipwayError(.failed, doing: Self.reading, cause: cause, hint: hint)
         }
         let data = Data(bytes.reveal())

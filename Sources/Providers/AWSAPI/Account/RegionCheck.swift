@@ -18,7 +18,7 @@ struct RegionCheck {
     private static let timeout = Duration.seconds(10)
 
     /// Returns a hint if `region` is why `service` rejected the caller, or nil if it isn't or that can't be determined.
-    func advice(on error: AWSError, of service: AWSService, in region: String, chain: CredentialChain) async -> String? {
+    func advice(on error: AWSError, of service: AWSService, in region: String, chain: CredentialChain) async -> Advice? {
         guard Self.unknownCaller.contains(error.code), !service.isGlobal, !Self.alwaysEnabled.contains(region),
             (try? AWSPartition(region: region)) == AWSPartition.standard
         else { return nil }

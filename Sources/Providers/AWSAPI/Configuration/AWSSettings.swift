@@ -80,7 +80,7 @@ public struct AWSSettings: Sendable {
         return (value, "\(name) of profile \(profileName)")
     }
 
-    private static func wrong(_ setting: (value: String, place: String), hint: String) -> SlipwayError {
+    private static func wrong(_ setting: (value: String, place: String), hint: Advice) -> SlipwayError {
         SlipwayError(.usage, doing: "reading AWS' settings", cause: "\(setting.place) is '\(setting.value)'", hint: hint)
     }
 

@@ -67,7 +67,7 @@ public actor CredentialChain {
             hint: "set $AWS_ACCESS_KEY_ID and $AWS_SECRET_ACCESS_KEY, or name a profile with $AWS_PROFILE")
     }
 
-    static func error(_ cause: String, hint: String?) -> SlipwayError {
+    static func error(_ cause: String, hint: Advice?) -> SlipwayError {
         SlipwayError(.unreachable, doing: "looking for AWS credentials", cause: cause, hint: hint)
     }
 }

@@ -24,7 +24,7 @@ struct TemporaryCredentials: Decodable {
         expiration = try container.decodeIfPresent(String.self, forKey: .expiration)
     }
 
-    static func read(_ bytes: [UInt8], from place: String, hint: String? = "is a role attached?") throws -> AWSCredentials {
+    static func read(_ bytes: [UInt8], from place: String, hint: Advice? = "is a role attached?") throws -> AWSCredentials {
         guard let lent = try? JSONDecoder().decode(Self.self, from: Data(bytes)) else {
             throw CredentialChain.error("\(place) returned no credentials", hint: hint)
         }

@@ -6,14 +6,14 @@ import HostFiles
 struct SignInError: Error {
     var cause: String
     /// A hint for the user, or nil if signing in again is the fix.
-    var hint: String?
+    var hint: Advice?
     var retry = SlipwayError.Retry.permanent
 
     /// - Parameters:
     ///   - subject: the start of the message, which the cause is appended to.
     ///   - command: the command that signs in again.
     func error(_ subject: String, command: String) -> SlipwayError {
-        var error = CredentialChain.error("\(subject), and \(cause)", hint: hint ?? command)
+        var error = CredentialChain.error("\(subject), and \(cause)", hint: hint ?? "\(command)")
         error.retry = retry
         return error
     }

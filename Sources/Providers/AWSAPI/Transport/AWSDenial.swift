@@ -1,3 +1,5 @@
+import ClusterModel
+
 /// The details of an access-denied error, as far as the service reports them.
 public struct AWSDenial: Sendable, Equatable {
     /// The IAM action, such as `ec2:RunInstances`.
@@ -27,7 +29,7 @@ public struct AWSDenial: Sendable, Equatable {
     }
 
     /// A hint on how to fix the denial.
-    var hint: String {
+    var hint: Advice {
         let who = principal ?? "the credentials' owner"
         if let reason, reason.hasPrefix("an explicit") { return "\(who) has \(reason) against \(permission): remove it" }
         return "\(who) needs the permission \(permission)\(resource.map { " on \($0)" } ?? "")\(reason.map { ": \($0)" } ?? "")"

@@ -17,7 +17,7 @@ public struct AWSError: Error, Sendable, Equatable, CustomStringConvertible {
     /// How long the client waited in vain for a transient error to clear.
     public var waited: Duration?
     /// A hint that is more specific than the code's default one.
-    var advice: String?
+    var advice: Advice?
 
     public init(
         status: Int, code: String, message: String, requestID: String? = nil, region: String? = nil, operation: String? = nil,
@@ -111,7 +111,7 @@ public struct AWSError: Error, Sendable, Equatable, CustomStringConvertible {
         "RequestTimeTooSkewed", "RequestInTheFuture",
     ]
 
-    private var hint: String? {
+    private var hint: Advice? {
         switch code {
         case "AccessDenied", "HTTP403": "the credentials have no permission to do this, or belong to another account"
         case "InvalidAccessKeyId", "SignatureDoesNotMatch", "InvalidToken", "AuthFailure", "InvalidClientTokenId",
@@ -130,7 +130,7 @@ public struct AWSError: Error, Sendable, Equatable, CustomStringConvertible {
         case _ where code.hasSuffix("LimitExceeded") && !RetryTable.isThrottling(self):
             "the account's quota is used up: ask for more in Service Quotas, or remove something"
         case "InsufficientInstanceCapacity": "the zone has no room for this instance type now: try later, another type or another zone"
-        default: TransientErrorRule.of(self).map(\.reason)
+        default: TransientErrorRule.of(self).map { "\($0.reason)" }
         }
     }
 }

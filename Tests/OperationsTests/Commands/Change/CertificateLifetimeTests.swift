@@ -75,7 +75,7 @@ import Testing
 
         /// Returns the remedies that `validate` suggests.
         func remedies() async throws -> Set<String> {
-            Set(try await ValidateCluster(harness.context)("demo").conditions.flatMap(\.problems).map(\.remedy))
+            Set(try await ValidateCluster(harness.context)("demo").conditions.flatMap(\.problems).map(\.remedy.text))
         }
 
         func run(_ remedy: String) async throws {
@@ -158,7 +158,7 @@ import Testing
             try await aging.pass(days: 300)
             #expect(try await aging.remedies() == ["run: slipway update cluster demo --yes"], "validate warns before they expire")
             try await aging.pass(days: 430)
-            let problems = try await ValidateCluster(aging.harness.context)("demo").conditions.first { $0.name == "certificates" }?.problems
+            let problems = try await ValidateCluster(aging.harness.context)("demo").conditions.first { $0.name == .certificates }?.problems
             #expect(problems?.first?.remedy == "run: slipway update cluster demo --yes")
             try await aging.harness.update()
             #expect(try aging.expiredCertificates() == [])

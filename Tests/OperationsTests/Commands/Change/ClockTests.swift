@@ -77,7 +77,7 @@ import Testing
 
     private func remedies(_ harness: Harness) async throws -> [String] {
         let report = try await ValidateCluster(context(harness))("demo")
-        return try #require(report.conditions.first { $0.name == "certificates" }).problems.map(\.remedy)
+        return try #require(report.conditions.first { $0.name == .certificates }).problems.map(\.remedy.text)
     }
 
     private func expectHealthy(_ harness: Harness) async throws {

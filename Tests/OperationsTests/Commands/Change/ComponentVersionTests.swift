@@ -193,7 +193,8 @@ import Testing
         }
         try await Harness.with(simulator: Simulator(isIsolated: true, versions: [Self.unknown])) { harness in
             let error = try await expectError(.invalidSpec) { try await harness.create(Self.cluster { $0.kubernetesVersion = nil }) }
-            #expect("\(error.cause) \(error.hint ?? "")".contains("spec.allowUntestedVersion"))
+            let texts: [String] = [error.cause, error.hint?.text ?? ""]
+            #expect(texts.joined().contains("spec.allowUntestedVersion"))
         }
     }
 

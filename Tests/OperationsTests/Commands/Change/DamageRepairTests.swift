@@ -36,7 +36,7 @@ import Testing
     @Test func moduleOfALocalMachineIsLoadedOnTheHost() async throws {
         try await Harness.withCluster { harness in
             harness.simulator.machine(Harness.worker) { $0.damagedFiles = [DamagedItem(.module, "br_netfilter").description] }
-            let remedies = try await ValidateCluster(harness.context)("demo").rootProblems.map(\.remedy)
+            let remedies = try await ValidateCluster(harness.context)("demo").rootProblems.map(\.remedy.text)
             #expect(remedies == ["load it on this computer: sudo modprobe br_netfilter"])
         }
     }

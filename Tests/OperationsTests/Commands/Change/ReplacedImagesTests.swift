@@ -19,7 +19,7 @@ import Testing
         let warnings = Mutex<[String]>([])
         _ = try await LoadImages(harness.context)("demo", [(file, [#require(ContainerImage(name))])], replacing: replacing, yes: true) {
             plan in
-            warnings.withLock { $0 = plan.warnings }
+            warnings.withLock { $0 = plan.warnings.map(\.text) }
         }
         return warnings.withLock { $0 }
     }

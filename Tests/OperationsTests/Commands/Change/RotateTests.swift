@@ -201,7 +201,7 @@ import Testing
         try await Self.made.copy { harness in
             try await harness.clock.context.sleep(.seconds(3600 * 86_400))
             let problems = try await ValidateCluster(harness.context)("demo").conditions.flatMap(\.problems)
-            #expect(problems.map(\.remedy) == ["run: \(command)"])
+            #expect(problems.map(\.remedy.text) == ["run: \(command)"])
             let plan = try await harness.update().plan
             #expect(plan.isEmpty && plan.warnings.count { $0.hasSuffix(command) } == 1)
 

@@ -54,7 +54,7 @@ import Testing
     @Test func brokenServicesAreBlamedOnThePodNetwork() async throws {
         try await Self.made.copy { harness in
             harness.simulator.machine(Harness.worker) { $0.faults = [.noServiceRules] }
-            let remedies = try await ValidateCluster(harness.context)("demo").conditions.flatMap(\.problems).map(\.remedy)
+            let remedies = try await ValidateCluster(harness.context)("demo").conditions.flatMap(\.problems).map(\.remedy.text)
             #expect(remedies.count == 1 && remedies.allSatisfy { $0.contains("check that the pod network replaces it") })
         }
     }

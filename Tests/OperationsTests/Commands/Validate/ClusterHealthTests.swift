@@ -59,15 +59,15 @@ import Testing
     private func warnings(_ harness: Harness, spec: Cluster? = nil) async throws -> [String] {
         let report = try await ValidateCluster(harness.context)("demo", spec: spec)
         #expect(report.isHealthy, "\(report)")
-        return report.warnings.filter { !["single-zone", "release"].contains($0.name) }.map { "\($0.name): \($0.cause)" }
+        return report.warnings.filter { ![.singleZone, .release].contains($0.name) }.map { "\($0.name): \($0.cause)" }
     }
 
     @Test func warningsOnlyFailAStrictCheck() async throws {
         try await Harness.withCluster { harness in
             let report = try await ValidateCluster(harness.context)("demo")
-            #expect(report.isHealthy && report.warnings.map(\.name) == ["single-zone", "release"])
+            #expect(report.isHealthy && report.warnings.map(\.name) == [.singleZone, .release])
             let strict = try await ValidateCluster(harness.context, isStrict: true)("demo")
-            #expect(!strict.isHealthy && strict.conditions.filter { !$0.passed }.map(\.name) == ["warnings"])
+            #expect(!strict.isHealthy && strict.conditions.filter { !$0.passed }.map(\.name) == [.warnings])
         }
     }
 
@@ -127,7 +127,7 @@ import Testing
                     desired: state.desired, state: state,
                     observation: Observation(cloud: CloudObservation(network: nil, machines: [], routes: [:])),
                     probes: Probes(), history: history, now: harness.clock.now
-                ).all.map(\.name)
+                ).all.map(\.name.rawValue)
             }
             #expect(!names(ageInDays: 6).contains("backup") && names(ageInDays: 8).contains("backup"))
         }
@@ -140,7 +140,7 @@ import Testing
                 try await ValidateCluster(harness.context)("demo")
             }
             #expect(report.warnings.first?.cause.hasPrefix("'rolling-update cluster demo' is running") == true)
-            #expect(report.conditions.flatMap(\.problems).map(\.remedy).map { $0.hasSuffix("--wait 10m") } == [true])
+            #expect(report.conditions.flatMap(\.problems).map(\.remedy.text).map { $0.hasSuffix("--wait 10m") } == [true])
         }
     }
 
@@ -201,7 +201,7 @@ import Testing
                 ]
             }
             let report = try await ValidateCluster(harness.context, isDeep: true)("demo")
-            #expect(report.isHealthy && report.conditions.last?.name == "deep", "\(report)")
+            #expect(report.isHealthy && report.conditions.last?.name == .deep, "\(report)")
             #expect(harness.simulator.changes.all("api apply PersistentVolumeClaim").isEmpty != claims)
             #expect(testObjects(harness) == [])
         }

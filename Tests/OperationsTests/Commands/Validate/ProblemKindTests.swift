@@ -14,8 +14,8 @@ import Testing
             func roots(_ kind: ValidationReport.Problem.Kind?) -> [String] {
                 var problem = ValidationReport.Problem(Address(.cluster, "demo"), "kube-scheduler in other words", "wait")
                 problem.kind = kind
-                return inspection.report.adding([.init(name: "controllers", summary: "", problems: [problem])])
-                    .grouped(state: inspection.state, observation: inspection.observation).rootProblems.map(\.address)
+                return inspection.report.adding([.init(name: .controllers, summary: "", problems: [problem])])
+                    .grouped(state: inspection.state, observation: inspection.observation).rootProblems.map(\.address.description)
             }
             let unit = "service/\(Harness.controlPlaneNode)/kube-scheduler"
             #expect(roots(.controller(.scheduler)) == [unit])

@@ -33,7 +33,7 @@ import Testing
                 ]
             }
             let roots = try await ValidateCluster(harness.context)("demo").rootProblems
-            #expect(roots.map(\.condition) == (isHeldBack ? [] : ["extensions"]), "\(roots)")
+            #expect(roots.map(\.condition) == (isHeldBack ? [] : [.extensions]), "\(roots)")
             #expect(roots.allSatisfy { $0.cause.contains("shop/web") && $0.remedy.hasSuffix("delete validatingwebhookconfiguration/gate") })
         }
     }
@@ -50,7 +50,7 @@ import Testing
                     Self.pod("web", created: 1000 - age, reason: reason),
                     Self.pod("other", created: hasNewer ? 999 : 1, node: Harness.worker),
                 ]
-                return ProbeRules(state: state, probes: probes, pods: pods).schedulingOutage?.condition
+                return ProbeRules(state: state, probes: probes, pods: pods).schedulingOutage?.condition.rawValue
             }
             let denied = #"running Bind plugin "DefaultBinder": admission webhook "bind.example.com" denied the request"#
             #expect(condition(age: 20, Self.webhookDown, hasNewer: true) == "extensions")

@@ -238,7 +238,7 @@ import Testing
         try await Harness.withCluster { harness in
             let report = try await ValidateCluster(harness.context)("demo")
             #expect(
-                report.conditions.map(\.name) == [
+                report.conditions.map(\.name.rawValue) == [
                     "network", "machines", "logins", "services", "etcd", "content", "certificates", "api", "nodes",
                     "system-pods", "routes", "controllers", "extensions", "traffic", "capacity", "clocks",
                 ])
@@ -252,7 +252,7 @@ import Testing
             harness.simulator.machine(Harness.worker) { $0.services[.kubelet] = "inactive" }
             let told = CallLog()
             let report = try await ValidateCluster(harness.context).waiting("demo", timeout: .seconds(600)) { report in
-                told.add(report.conditions.filter { !$0.passed }.map(\.name).joined(separator: " "))
+                told.add(report.conditions.filter { !$0.passed }.map(\.name.rawValue).joined(separator: " "))
                 harness.simulator.machine(Harness.worker) { $0.services[.kubelet] = "active" }
             }
             #expect(report.isHealthy && told.all == ["services nodes"])

@@ -332,7 +332,7 @@ import Testing
                 volume("data", [worker], isOfMachine: true), volume("zonal", [worker]), volume("elsewhere", [other, worker]),
                 volume("lost", []),
             ])
-        let own =
+        let own: Advice =
             "the volume of claim shop/data is on demo-nodes-a-1 itself, and its data is deleted with the machine; "
             + "shop/db-0 cannot start elsewhere"
         #expect(try Planner.roll(model.input, .differing).warnings == [own], "the new machine is in the same zone")

@@ -11,11 +11,11 @@ public struct HostReport: Codable, Sendable, Equatable {
         /// The name of the check, for example `login` or `clock`.
         public var check: String
         public var cause: String
-        public var remedy: String
+        public var remedy: Advice
         /// The key that the user can accept to fix this.
         public var unknownHostKey: UnknownHostKey?
 
-        public init(_ severity: Severity, _ check: String, _ cause: String, remedy: String) {
+        public init(_ severity: Severity, _ check: String, _ cause: String, remedy: Advice) {
             self.severity = severity
             self.check = check
             self.cause = cause

@@ -2,9 +2,9 @@
 ///
 /// Literal text is split at spaces. An interpolated value never is, and is quoted if a shell would misread it:
 ///
-///     hint: "finish it with: \(command: "slipway state move \(name) --to \(location)")"
+///     hint: "make it private: \(command: "chmod 600 \(path)")"
 ///
-/// The result is plain text, so it reads the same in JSON and in logs. `wrap` recognizes it and keeps it on one line.
+/// It is printed as plain text, so it reads the same in JSON and in logs. `wrap` recognizes it and keeps it on one line.
 public struct ShellCommand: Sendable, Equatable {
     public var words: [String]
 

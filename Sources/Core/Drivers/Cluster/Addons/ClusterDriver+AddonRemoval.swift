@@ -26,7 +26,7 @@ extension ClusterDriver {
             throw SlipwayError(
                 .refused, doing: "deleting objects that were removed from the spec",
                 cause: "deleting \(unnamed.joined(separator: ", ")) would destroy data, which the plan did not show",
-                hint: "review the deletions, then pass --yes: slipway update cluster \(ownership.state.name)")
+                hint: "review the deletions, then pass --yes: \(slipway: "update cluster \(ownership.state.name)")")
         }
         let cluster = ownership.cluster
         for leftover in leftovers where leftover.fate == .isReleased { try await cluster.apply(leftover.reference.object) }

@@ -45,7 +45,7 @@ extension ClusterDriver {
     private func missingNetworkError(among pods: [PodObservation], state: ClusterState, cluster: any ClusterAccess) async throws
         -> SlipwayError
     {
-        func error(_ cause: String, hint: String) -> SlipwayError {
+        func error(_ cause: String, hint: Advice) -> SlipwayError {
             SlipwayError(.failed, doing: "waiting for the pod network", cause: "no node is ready, and \(cause)", hint: hint)
         }
         let unready = pods.filter { !$0.isReady }

@@ -19,7 +19,7 @@ public struct BackupCluster: Sendable {
         else {
             throw SlipwayError(
                 .refused, at: Address(.cluster, name), doing: "creating a backup", cause: "the cluster has not been created yet",
-                hint: "create it with: slipway update cluster \(name) --yes")
+                hint: "create it with: \(slipway: "update cluster \(name) --yes")")
         }
         let machines = try await ControlPlaneMachines(admitting: state, secrets: secrets, context: context)
         let snapshot = try await snapshot(machines)
@@ -56,7 +56,7 @@ public struct BackupCluster: Sendable {
             if let failure = failures.first { throw failure }
             throw SlipwayError(
                 .unreachable, at: Address(.etcd, name), doing: "creating a backup", cause: "no machine with etcd's data is reachable",
-                hint: "slipway validate cluster \(name) says why; earlier backups: slipway get backups \(name)")
+                hint: "\(slipway: "validate cluster \(name)") says why; earlier backups: \(slipway: "get backups \(name)")")
         }
         context.say("etcd has no leader: the backup was taken from \(newest.machine) and may be missing the latest writes")
         return newest

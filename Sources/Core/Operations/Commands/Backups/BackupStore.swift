@@ -162,9 +162,15 @@ struct BackupStore: Sendable {
         }
     }
 
-    private func damage(_ record: BackupRecord, _ cause: String) -> SlipwayError {
-        SlipwayError(
-            .failed, at: Address(.cluster, cluster), doing: "reading backup \(record.id)", cause: cause,
-            hint: "choose another backup: slipway get backups \(cluster)")
+    private func damage(_ record: BackupRecord, _ cause: String) -> SlipwayError { .damagedBackup(record.id, of: cluster, cause) }
+}
+
+extension SlipwayError {
+    static func damagedBackup(_ name: String, of cluster: String, _ cause: String) -> SlipwayError {
+        var error = SlipwayError(
+            .failed, at: Address(.cluster, cluster), doing: "reading backup \(name)", cause: cause,
+            hint: "choose another backup: \(slipway: "get backups \(cluster)")")
+        error.isDamagedBackup = true
+        return error
     }
 }

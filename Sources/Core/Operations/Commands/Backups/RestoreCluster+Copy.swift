@@ -25,7 +25,7 @@ extension RestoreCluster {
         else {
             var error = missing(wanted, of: source, known: records.map(\.id))
             // The machines' own copies stay with their cluster.
-            if records.isEmpty { error.hint = "create one in the store first: slipway backup cluster \(source)" }
+            if records.isEmpty { error.hint = "create one in the store first: \(slipway: "backup cluster \(source)")" }
             throw error
         }
         let secrets = try ClusterSecrets(decoding: try await context.store.openSecrets(sealed, cluster: source))

@@ -115,7 +115,7 @@ public struct RestoreCluster: Sendable {
                     "backup \(record.id) belongs to an earlier cluster of this name (\(record.cluster.uid)), and "
                     + (all.isEmpty ? "this one has none" : "not to this one")
                 error.hint =
-                    "restore it beside this one: \(command: "slipway restore cluster \(state.name)-old --from \(state.name) --backup \(record.id)")"
+                    "restore it beside this one: \(slipway: "restore cluster \(state.name)-old --from \(state.name) --backup \(record.id)")"
             }
             throw error
         }
@@ -152,7 +152,9 @@ public struct RestoreCluster: Sendable {
             throw SlipwayError(
                 .refused, at: Address(.machine, machines.stopped[0]), doing: "looking for the newest data",
                 cause: "the machine is stopped, and may have the latest writes",
-                hint: "start it: slipway start cluster \(name) --yes; or choose a backup with --backup: slipway get backups \(name)")
+                hint:
+                    "start it: \(slipway: "start cluster \(name) --yes"); or choose a backup with --backup: \(slipway: "get backups \(name)")"
+            )
         }
         let left = facts.filter(\.value.hasEtcdData).keys.sorted()
         guard !left.isEmpty else { return nil }
@@ -161,7 +163,7 @@ public struct RestoreCluster: Sendable {
         let (snapshots, failures) = try await machines.snapshots(onAllWithData: facts)
         if var failure = failures.first {
             failure.hint =
-                "the machine may have the latest writes; to do without them, choose a backup with --backup: slipway get backups \(name)"
+                "the machine may have the latest writes; to do without them, choose a backup with --backup: \(slipway: "get backups \(name)")"
             throw failure
         }
         return snapshots.last.map { LocatedBackup(id: $0.id, machine: $0.machine) }
@@ -194,7 +196,7 @@ public struct RestoreCluster: Sendable {
         guard let handle = FileHandle(forReadingAtPath: path) else {
             throw SlipwayError(
                 .notFound, doing: "looking for the backup", cause: "'\(path)' is neither the id of a backup nor a file that can be read",
-                hint: "list the backups: slipway get backups \(name)")
+                hint: "list the backups: \(slipway: "get backups \(name)")")
         }
         var (hash, size) = (SHA256(), 0)
         while let bytes = try handle.read(upToCount: 1 << 20), !bytes.isEmpty {
@@ -247,7 +249,8 @@ public struct RestoreCluster: Sendable {
         if source != state.name { try await ImageStore(source, in: context.store).copy(to: images) }
         for image in state.desired.spec.images ?? [] where try await !images.has(image.sha256) {
             state.desired.spec.images?.removeAll { $0 == image }
-            context.say("the store no longer has the image \(image.name): slipway load image \(state.name) \(image.name) --yes loads it")
+            context.say(
+                "the store no longer has the image \(image.name): \(slipway: "load image \(state.name) \(image.name) --yes") loads it")
         }
         try await context.locked(state.name, "restore") { [state] session in
             guard await session.state == nil else { return }

@@ -20,7 +20,7 @@ struct UploadedBackups: Sendable {
         url = store
         self.cluster = cluster
         files = try context.sentBackups(folder, environment)
-        say = { context.say($0) }
+        say = { context.say("\($0)") }
     }
 
     /// Returns the AWS settings for the bucket: the operator's own on AWS, and only the cluster's access key for any other server.
@@ -57,7 +57,7 @@ struct UploadedBackups: Sendable {
         throw SlipwayError(
             .notFound, at: Address(.secrets, cluster.name), doing: "opening the backups' bucket",
             cause: "its access key is not among the secrets",
-            hint: "store it again: slipway login backups \(cluster.name) --access-key-id ID --yes")
+            hint: "store it again: \(slipway: "login backups \(cluster.name) --access-key-id ID --yes")")
     }
 
     /// Returns the location of a cluster's uploaded backups and their sizes by id. An unreachable bucket only causes a warning.
@@ -102,9 +102,5 @@ struct UploadedBackups: Sendable {
 
     func removeAll() async throws { try await files.remove(try await list().keys.map(path)) }
 
-    private func damage(_ id: String, _ cause: String) -> SlipwayError {
-        SlipwayError(
-            .failed, at: Address(.cluster, cluster.name), doing: "reading backup \(id) in \(url)", cause: cause,
-            hint: "choose another backup: slipway get backups \(cluster.name)")
-    }
+    private func damage(_ id: String, _ cause: String) -> SlipwayError { .damagedBackup("\(id) in \(url)", of: cluster.name, cause) }
 }

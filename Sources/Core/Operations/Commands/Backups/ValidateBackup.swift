@@ -108,7 +108,7 @@ public struct ValidateBackup: Sendable {
     private static func failure(_ id: String, of name: String, _ cause: String, log: [String] = []) -> SlipwayError {
         SlipwayError(
             .no, at: Address(.cluster, name), doing: "validating backup \(id)", cause: cause,
-            hint: "choose another backup: slipway get backups \(name)", log: log)
+            hint: "choose another backup: \(slipway: "get backups \(name)")", log: log)
     }
 }
 
@@ -170,7 +170,7 @@ extension ValidateBackup {
         let known = ids.filter { BackupID.date($0) != nil }.sorted { BackupID.isOlder($0, than: $1) }
         guard let newest = known.last else {
             var error = restore.missing(wanted, of: name, known: [])
-            error.hint = "create one first: slipway backup cluster \(name)"
+            error.hint = "create one first: \(slipway: "backup cluster \(name)")"
             throw error
         }
         let id = wanted ?? newest
@@ -219,7 +219,7 @@ extension ValidateBackup {
     private func reportingDamage<Value: Sendable>(_ work: @Sendable () async throws -> Value) async throws -> Value {
         do {
             return try await RunContext.waiting(work)
-        } catch var error as SlipwayError where error.code == .failed && error.doing.hasPrefix("reading backup ") {
+        } catch var error as SlipwayError where error.isDamagedBackup {
             error.code = .no
             error.cause = "the backup is truncated or damaged, or was encrypted with another key (\(error.cause))"
             throw error

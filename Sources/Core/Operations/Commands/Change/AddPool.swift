@@ -31,7 +31,7 @@ public struct AddPool: Sendable {
             guard added.allSatisfy(applied.spec.pools.contains), (try? SpecValidation.check(applied, since: before)) != nil else {
                 throw SlipwayError(
                     .refused, at: address, doing: "adding the pool", cause: "it depends on changes that are stored, but not applied yet",
-                    hint: "review and apply them first: slipway update cluster \(spec.name)")
+                    hint: "review and apply them first: \(slipway: "update cluster \(spec.name)", isPreparation: true)")
             }
         }
         amendment.pools = [pool]

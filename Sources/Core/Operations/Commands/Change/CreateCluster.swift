@@ -91,13 +91,13 @@ public struct CreateCluster: Sendable {
         }
         guard let found, found.identity.uid != state?.identity.uid else { return }
         let isOurs = try await LostCluster.isSurelyOf(context.store, found)
-        var hint = isOurs ? "" : "if it belongs to another user, choose another name; else "
-        if state != nil { hint += "first forget the one that was only planned: slipway delete cluster \(cluster.name) --yes; then " }
+        var hint: Advice = isOurs ? "" : "if it belongs to another user, choose another name; else "
+        if state != nil { hint += "first forget the one that was only planned: \(slipway: "delete cluster \(cluster.name) --yes"); then " }
         throw SlipwayError(
             .refused, at: Address(.cluster, cluster.name), doing: "creating the cluster",
             cause: "a cluster of this name (\(found.identity.uid)) was created from "
                 + (isOurs ? "this store, which has lost its state" : "a store at this path, which may be this one before it was lost"),
-            hint: hint + "rebuild its state: slipway update cluster \(cluster.name) --recover; or, if it is no longer needed: "
+            hint: hint + "rebuild its state: \(slipway: "update cluster \(cluster.name) --recover"); or, if it is no longer needed: "
                 + LostCluster.deletion(of: cluster.name, on: cluster.spec.cloud.provider, uid: found.identity.uid))
     }
 
@@ -110,13 +110,13 @@ public struct CreateCluster: Sendable {
         let differences = SpecDiff.differences(old: state.desired, new: cluster)
         guard differences.isEmpty else {
             // A cluster that was described with flags has no file to replace its spec with.
-            let change =
-                SpecEdit.assignments(from: state.desired, to: cluster).map { "slipway set cluster \(cluster.name) \($0.shellWords)" }
-                ?? "slipway edit cluster \(cluster.name); or, from a file: slipway replace -f FILE"
+            let change: Advice =
+                SpecEdit.assignments(from: state.desired, to: cluster).map { "\(slipway: "set cluster \(cluster.name) \(words: $0)")" }
+                ?? "\(slipway: "edit cluster \(cluster.name)"); or, from a file: \(slipway: "replace -f FILE")"
             throw SlipwayError(
                 .exists, at: Address(.cluster, cluster.name), doing: "creating the cluster",
                 cause: "a cluster of this name exists with a different spec:\n" + differences.map { "  \($0)" }.joined(separator: "\n"),
-                hint: "change it with: \(change); then: slipway update cluster \(cluster.name); or choose another name")
+                hint: "change it with: \(change); then: \(slipway: "update cluster \(cluster.name)"); or choose another name")
         }
     }
 

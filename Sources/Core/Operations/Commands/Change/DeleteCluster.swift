@@ -55,7 +55,7 @@ public struct DeleteCluster: Sendable {
                     identity, state: state, observation: seen, volumes: try await cloud.volumeService?.volumes(identity) ?? [],
                     deletingVolumes: deletingVolumes,
                     on: cloud.provider)
-                plan.warnings += try await cloud.warnings(onDeleting: identity)
+                plan.warnings += try await cloud.warnings(onDeleting: identity).map(Advice.init(text:))
                 if deletingBackups {
                     let ids = try await BackupStore(name, in: context.store).records(uid: identity.uid).map(\.id)
                     if !ids.isEmpty { plan.warnings.append("these backups are deleted, too: \(ids.joined(separator: ", "))") }
@@ -141,7 +141,7 @@ public struct DeleteCluster: Sendable {
         } catch var error as SlipwayError where error.code != .tryAgain {
             error.hint =
                 (error.hint.map { "\($0); " } ?? "")
-                + "nothing was deleted; if the bucket is gone for good: slipway set cluster \(name) backups="
+                + "nothing was deleted; if the bucket is gone for good: \(slipway: "set cluster \(name) backups=")"
             throw error
         }
     }
@@ -170,7 +170,7 @@ public struct DeleteCluster: Sendable {
         let places = Set(records.map { $0.sent ?? backupStore.files.location }).sorted().joined(separator: " and ")
         context.say(
             "\(removing ? "removed" : "kept") \(records.count == 1 ? "1 backup" : "\(records.count) backups") in \(places)"
-                + (removing ? "" : ": slipway restore cluster \(cluster.name) re-creates the cluster"))
+                + (removing ? "" : ": \(slipway: "restore cluster \(cluster.name)") re-creates the cluster"))
         return !removing
     }
 

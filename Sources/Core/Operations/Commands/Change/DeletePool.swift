@@ -40,7 +40,7 @@ public struct DeletePool: Sendable {
             throw SlipwayError(
                 .notFound, at: Address(.cluster, state.name), doing: "removing the pool",
                 cause: "it has no pool of workers named \(TerminalText.quoted(pool))",
-                hint: "list the pools: slipway get pools \(state.name)")
+                hint: "list the pools: \(slipway: "get pools \(state.name)")")
         }
     }
 

@@ -78,9 +78,9 @@ struct ImageStore: Sendable {
                 .notFound, at: Address(.cluster, cluster), doing: "checking the spec's images",
                 cause: "\(files.location) has no archive of \(image.name) with the digest \(image.sha256.prefix(12))",
                 hint: stored == nil
-                    ? "take images out of the spec, and load them once the cluster is there: slipway load image \(cluster) ARCHIVE --yes"
+                    ? "take images out of the spec, and load them once the cluster is there: \(slipway: "load image \(cluster) ARCHIVE --yes")"
                     : "take images out of the spec: the cluster then keeps those that it has; or load it first: "
-                        + "slipway load image \(cluster) ARCHIVE --yes")
+                        + "\(slipway: "load image \(cluster) ARCHIVE --yes")")
         }
     }
 
@@ -109,7 +109,7 @@ actor LoadedImages {
         guard let (file, size) = try await task.value else {
             throw SlipwayError(
                 .notFound, doing: "fetching the image \(image)", cause: "\(imageStore.files.location) does not have its archive",
-                hint: "load it again: slipway load image \(imageStore.cluster) ARCHIVE --yes")
+                hint: "load it again: \(slipway: "load image \(imageStore.cluster) ARCHIVE --yes")")
         }
         return AssetFile(path: file.path, sha256: spec.sha256, size: size)
     }

@@ -65,7 +65,7 @@ public struct PatchCluster: Sendable {
     private static func refusal(of skipped: [String: PatchObstacle], in state: ClusterState) -> SlipwayError? {
         let all = skipped.sorted { ($0.value.isBroken ? 0 : 1, $0.key) < ($1.value.isBroken ? 0 : 1, $1.key) }
         guard let first = all.first else { return nil }
-        var hint = "run \(first.value.command(on: state.name)), then patch again"
+        var hint: Advice = "run \(first.value.command(on: state.name)), then patch again"
         if first.value.isBroken, let machine = state.machines[first.key], let advice = state.replacementAdvice(for: machine) {
             hint += "; if \(first.key) stays broken, \(advice)"
         }
@@ -79,7 +79,7 @@ public struct PatchCluster: Sendable {
             throw SlipwayError(
                 .refused, at: Address(.cluster, state.name), doing: "planning the patch",
                 cause: "local machines run on this host's kernel and a shared image, so they aren't patched one by one",
-                hint: "update this host; for new machines, run: slipway rolling-update cluster \(state.name) --all")
+                hint: "update this host; for new machines, run: \(slipway: "rolling-update cluster \(state.name) --all")")
         }
         let selected = state.machines.values.filter {
             $0.providerID != nil && (pool == nil || $0.pool == pool) && (machine == nil || $0.name == machine)
@@ -88,7 +88,7 @@ public struct PatchCluster: Sendable {
         let what = machine.map { "machine \(TerminalText.quoted($0))" } ?? pool.map { "machine in pool \(TerminalText.quoted($0))" }
         throw SlipwayError(
             .notFound, at: Address(.cluster, state.name), doing: "planning the patch", cause: "it has no \(what ?? "machines")",
-            hint: "list the machines: slipway get machines \(state.name)")
+            hint: "list the machines: \(slipway: "get machines \(state.name)")")
     }
 
     /// Returns a machine's pending updates, or nil if it doesn't respond.
@@ -115,13 +115,13 @@ public struct PatchCluster: Sendable {
     }
 
     /// A failed lookup is only reported, because it must not keep a security fix from being installed.
-    private static func newerImages(for machines: [String], state: ClusterState, cloud: any Cloud) async -> [String] {
+    private static func newerImages(for machines: [String], state: ClusterState, cloud: any Cloud) async -> [Advice] {
         do {
             let newer = try await cloud.newerImages(state.identity, spec: state.desired.spec)
             let groups = Dictionary(grouping: machines.sorted().filter { newer[$0] != nil }) { newer[$0] ?? "" }
             return groups.sorted { $0.key < $1.key }.map { image, names in
                 "a newer image exists for \(names.joined(separator: ", ")): \(image); "
-                    + "to replace the machines instead: slipway rolling-update cluster \(state.name) --all"
+                    + "to replace the machines instead: \(slipway: "rolling-update cluster \(state.name) --all")"
             }
         } catch {
             return ["could not check for a newer image: \(SlipwayError(wrapping: error, doing: "checking images").cause)"]

@@ -6,7 +6,7 @@ struct PodRestart {
     let api: any ClusterAccess
     let run: RunContext
     let drain: DrainOverrides
-    let say: @Sendable (String) -> Void
+    let say: @Sendable (Advice) -> Void
 
     /// How long a budget may block an eviction, and how long the replacement pod may take to become ready.
     private static let podTimeout: Duration = .seconds(120)
@@ -37,7 +37,7 @@ struct PodRestart {
         // A budget may never allow the eviction of a single replica. Delete the pod anyway, as `kubectl rollout restart` would: otherwise
         // it would soon lose access to the API.
         if isGoing != true { try await api.delete(pod.reference) }
-        let warning = "warning: the replacement of the pod \(pod.title) isn't ready; continuing with the others"
+        let warning: Advice = "warning: the replacement of the pod \(pod.title) isn't ready; continuing with the others"
         try await run.pollThenContinue(every: .milliseconds(500), for: Self.podTimeout, onTimeout: { say(warning) }) { () -> Bool? in
             try await serving(beside: pod).count { $0.uid != pod.uid } >= before ? true : nil
         }

@@ -22,7 +22,7 @@ public struct ReplaceSpec: Sendable {
                     .tryAgain, at: Address(.cluster, cluster.name), doing: "storing the spec",
                     cause: "another command changed it in the meantime: "
                         + SpecDiff.differences(old: basis, new: stored).map(\.description).joined(separator: "; "),
-                    hint: "review it with: slipway get spec \(cluster.name), then run the same command again")
+                    hint: "review it with: \(slipway: "get spec \(cluster.name)"), then run the same command again")
             }
             try OpenToWorld.check(cluster, stored: stored, allowed: opensToWorld)
             let versioned = try await context.versioningSecretFiles(in: cluster.resolved(as: stored))

@@ -63,11 +63,12 @@ public struct RotateCluster: Sendable {
     /// Returns the cluster's secrets with the rotation in progress, or with a new one.
     private func begin(_ kinds: Set<KeyRotation.Kind>, in session: any StateSession, yes: Bool) async throws -> ClusterSecrets {
         let state = try await session.known()
-        func refusal(_ code: SlipwayError.Code, _ cause: String, _ hint: String) -> SlipwayError {
+        func refusal(_ code: SlipwayError.Code, _ cause: String, _ hint: Advice) -> SlipwayError {
             SlipwayError(code, at: Address(.secrets, state.name), doing: "planning the rotation", cause: cause, hint: hint)
         }
         guard let stored = try await session.secretsIfCreated(doing: "planning the rotation") else {
-            throw refusal(.failed, "the secrets have not been created yet", "create them with: slipway update cluster \(state.name) --yes")
+            throw refusal(
+                .failed, "the secrets have not been created yet", "create them with: \(slipway: "update cluster \(state.name) --yes")")
         }
         var secrets = try ClusterSecrets(decoding: stored)
         var kinds = kinds
@@ -84,7 +85,8 @@ public struct RotateCluster: Sendable {
             guard kinds.isEmpty || kinds == rotation.kinds else {
                 let words = rotation.kinds.map(\.rawValue).sorted().joined(separator: ", ")
                 throw refusal(
-                    .refused, "another rotation is under way: \(words)", "finish it first: slipway rotate cluster \(state.name) --yes")
+                    .refused, "another rotation is under way: \(words)", "finish it first: \(slipway: "rotate cluster \(state.name) --yes")"
+                )
             }
             return secrets.retiringExpiredCAs(now: context.run.now())
         }
@@ -96,7 +98,7 @@ public struct RotateCluster: Sendable {
         guard kinds == [.authorities] || secrets.caExpiry > context.run.now() else {
             throw refusal(
                 .refused, "its certificate authorities have expired, and nothing works until they are rotated",
-                "rotate them first: slipway rotate cluster \(state.name) --authorities --yes")
+                "rotate them first: \(slipway: "rotate cluster \(state.name) --authorities --yes")")
         }
         if kinds != [.authorities], let early = CertificateRenewal.start(ofCAs: secrets.caStart, of: state, now: context.run.now()) {
             throw refusal(.refused, early.cause, "check this machine's clock; if it is right: \(early.command)")
@@ -116,7 +118,7 @@ public struct RotateCluster: Sendable {
 
     /// Checks for tokens stored in Secrets, which never expire. Old Kubernetes releases have no other kind.
     private func checkTokens(
-        _ state: ClusterState, _ secrets: ClusterSecrets, _ refusal: (SlipwayError.Code, String, String) -> SlipwayError
+        _ state: ClusterState, _ secrets: ClusterSecrets, _ refusal: (SlipwayError.Code, String, Advice) -> SlipwayError
     ) async throws {
         if state.desired.spec.hasNonExpiringTokens {
             let release = state.desired.spec.kubernetesVersion.map { "\($0)" } ?? ""
@@ -190,8 +192,7 @@ public struct RotateCluster: Sendable {
             guard !left.isEmpty else { continue }
             context.say(
                 "these pods on \(machine) would lose data, or would not come back, "
-                    + "and will soon lose access to the API; restart them yourself: "
-                    + left.map(\.title).joined(separator: ", "))
+                    + "and will soon lose access to the API; restart them yourself: \(left.map(\.title).joined(separator: ", "))")
         }
     }
 
@@ -211,8 +212,8 @@ public struct RotateCluster: Sendable {
                 { open, desired, _ in
                     await open.secretsCache.assume(secrets)
                     var plan = try await open.plan(desired, intent: .update, drain: drain)
-                    if let warning = secrets.warning(onCopiesOf: desired) { plan.warnings.append(warning) }
-                    if let note = secrets.rotation?.note { plan.notes = [note] + (plan.notes ?? []) }
+                    if let warning = secrets.warning(onCopiesOf: desired) { plan.warnings.append("\(warning)") }
+                    if let note = secrets.rotation?.note { plan.notes = ["\(note)"] + (plan.notes ?? []) }
                     // From this stage on, an outdated copy of the store can't log in, so only this tag reveals it. Before the first stage
                     // there may be no network to tag.
                     if yes, secrets.rotation?.stage == .ended {
@@ -262,7 +263,7 @@ public struct RotateCluster: Sendable {
         throw SlipwayError(
             .failed, at: Address(.cluster, state.name), doing: "waiting for every namespace to have the new certificate authority",
             cause: "the controller manager has not written it within two minutes",
-            hint: "slipway validate cluster \(state.name); then run the same command again")
+            hint: "\(slipway: "validate cluster \(state.name)"); then run the same command again")
     }
 
     private func withAPI<Answer: Sendable>(

@@ -19,7 +19,7 @@ public struct StartCluster: Sendable {
         guard state.network != nil, state.machines.values.contains(where: { $0.role == .controlPlane && $0.providerID != nil }) else {
             throw SlipwayError(
                 .failed, at: Address(.cluster, state.name), doing: "starting the cluster", cause: "the cluster has not been created yet",
-                hint: "create it with: slipway update cluster \(state.name) --yes")
+                hint: "create it with: \(slipway: "update cluster \(state.name) --yes")")
         }
         return state.desired
     }

@@ -33,7 +33,7 @@ public struct StoreLogin: Sendable {
             guard var backups = spec.backups, backups.endpoint != nil || login == nil else {
                 throw SlipwayError(
                     .usage, at: Address(.cluster, name), doing: "storing the access key", cause: "the spec names no server for backups",
-                    hint: "name one first: slipway set cluster \(name) backups.store=s3://BUCKET backups.endpoint=https://HOST")
+                    hint: "name one first: \(slipway: "set cluster \(name) backups.store=s3://BUCKET backups.endpoint=https://HOST")")
             }
             backups.login = change(backups.login)
             spec.backups = backups
@@ -72,7 +72,7 @@ public struct StoreLogin: Sendable {
         guard let secrets = try await session.secretsIfCreated(doing: "saving the login") else {
             throw SlipwayError(
                 .notFound, at: Address(.secrets, state.name), doing: "saving the login", cause: "the cluster has no secrets yet",
-                hint: "run slipway update cluster \(state.name) --yes first")
+                hint: "run \(slipway: "update cluster \(state.name) --yes", isPreparation: true) first")
         }
         let specs = [state.desired.spec, try await AppliedSpec.read(for: state, in: context.store).cluster.spec]
         let kept = Set(specs.flatMap { $0.registries ?? [] }.compactMap(\.login) + specs.compactMap { $0.backups?.login })

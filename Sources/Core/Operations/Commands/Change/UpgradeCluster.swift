@@ -94,7 +94,7 @@ public struct UpgradeCluster: Sendable {
                 throw SlipwayError(
                     .refused, at: Address(.cluster, name), doing: "planning the upgrade",
                     cause: "Kubernetes \(wanted) is newer than every release that this Slipway knows",
-                    hint: "update Slipway, or accept the risk: slipway set cluster \(name) spec.allowUntestedVersion=true")
+                    hint: "update Slipway, or accept the risk: \(slipway: "set cluster \(name) spec.allowUntestedVersion=true")")
             }
             var path = isMixed && wanted != now ? [now] : []
             for minor in stride(from: now.minor + 1, to: wanted.minor, by: 1) {
@@ -126,7 +126,7 @@ public struct UpgradeCluster: Sendable {
         SlipwayError(
             .refused, at: Address(.cluster, name), doing: "planning the upgrade", cause: cause,
             hint:
-                "slipway get versions lists what can be installed; "
+                "\(slipway: "get versions") lists what can be installed; "
                 + "if there is no upgrade path, create a new cluster and move your workloads"
         )
     }

@@ -37,7 +37,7 @@ public struct AdminAccess: Sendable {
         guard let url = applied.apiURL else {
             throw SlipwayError(
                 .failed, at: Address(.cluster, name), doing: "exporting the kubeconfig", cause: "the cluster has not been created yet",
-                hint: "create it with: slipway update cluster \(name) --yes")
+                hint: "create it with: \(slipway: "update cluster \(name) --yes")")
         }
         if let end = CertificateRenewal.end(ofCAs: secrets.caExpiry, of: name, now: context.run.now()),
             secrets.caExpiry <= context.run.now(), user != .issuer
@@ -140,7 +140,7 @@ public struct AdminAccess: Sendable {
         guard let stored = try await context.secretsIfCreated(of: state, doing: "reading its secrets") else {
             throw SlipwayError(
                 .failed, at: Address(.cluster, name), doing: "reading its secrets", cause: "the secrets have not been created yet",
-                hint: "create it with: slipway update cluster \(name) --yes")
+                hint: "create it with: \(slipway: "update cluster \(name) --yes")")
         }
         return (state, try ClusterSecrets(decoding: stored))
     }

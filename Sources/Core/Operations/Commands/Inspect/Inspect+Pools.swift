@@ -16,6 +16,7 @@ extension Inspect {
         /// How many of its machines a rolling update would replace or change.
         public var toRoll = 0
         public var rollReasons: [String] = []
+        @Transient public var changesInstanceType: Bool?
     }
 
     public func pools(_ name: String) async throws -> [PoolSummary] { Self.pools(of: try await context.recoveredState(of: name)) }
@@ -26,10 +27,10 @@ extension Inspect {
         let rollReasons = state.rollReasons
         func summary(_ name: String, count: Int, instanceType: String, zones: [String]) -> PoolSummary {
             let machines = members[name] ?? []
-            let reasons = machines.compactMap { rollReasons[$0.name]?.description }
+            let reasons = machines.compactMap { rollReasons[$0.name] }
             return PoolSummary(
                 name: name, count: count, machines: machines.count, instanceType: instanceType, zones: zones, toRoll: reasons.count,
-                rollReasons: Set(reasons).sorted())
+                rollReasons: Set(reasons.map(\.description)).sorted(), changesInstanceType: reasons.contains { $0.field == "instanceType" })
         }
         let control = spec.controlPlane
         var pools = [summary(MachineRole.controlPlanePool, count: control.count, instanceType: control.instanceType, zones: control.zones)]

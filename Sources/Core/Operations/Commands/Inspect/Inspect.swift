@@ -37,7 +37,7 @@ public struct Inspect: Sendable {
     public struct KeeperSummary: Codable, Sendable, Equatable {
         /// A `KeeperStatus.Phase`, or `silent`.
         public var phase: String
-        public var detail: String
+        public var detail: Advice
         public var who: String
         /// The time of the keeper's last report.
         public var time: Date
@@ -141,7 +141,7 @@ public struct Inspect: Sendable {
         let keeper = status.map { status in
             let isGone = status.isSilent(at: context.run.now()) || status.keeper.isHolderDead
             return KeeperSummary(
-                phase: isGone ? "silent" : status.phase.rawValue, detail: status.detail, who: status.who, time: status.time)
+                phase: isGone ? "silent" : status.phase.rawValue, detail: status.advice, who: status.who, time: status.time)
         }
         let desired = state.desired.spec.kubernetesVersion.map { "\($0)" } ?? ""
         let nodes = state.machines.values.filter { $0.isNode && $0.providerID != nil }

@@ -49,6 +49,6 @@ public struct PodRoles: Sendable {
     private static func notCreated(_ name: String, doing: String) -> SlipwayError {
         SlipwayError(
             .failed, at: Address(.cluster, name), doing: doing, cause: "the cluster has not been created yet",
-            hint: "run: slipway update cluster \(name) --yes")
+            hint: "run: \(slipway: "update cluster \(name) --yes")")
     }
 }

@@ -58,7 +58,7 @@ public struct ReadStatus: Sendable {
         status.health = Self.health(of: inspection)
         status.warnings = inspection.report.warnings
         status.rootProblems = inspection.report.rootProblems
-        status.problems = inspection.report.conditions.flatMap(\.problems).uniqued { [$0.address, $0.cause] }
+        status.problems = inspection.report.conditions.flatMap(\.problems).uniqued { [$0.address.description, $0.cause] }
         var nodes: Inspect.NodeList?
         if seen.cluster.api.status == .ready || !seen.cluster.nodes.isEmpty {
             let times = try await Inspect(context).queryAPI(of: state, seen: seen.cloud) {

@@ -35,7 +35,7 @@ public struct RehearseLoss: Sendable {
                 throw SlipwayError(
                     .unreachable, at: Address(.cluster, state.name), doing: Self.doing,
                     cause: state.isOnlyPlanned ? "it has only been planned" : "its API is not ready, so its pods can't be read",
-                    hint: "see why: slipway validate cluster \(state.name)")
+                    hint: "see why: \(slipway: "validate cluster \(state.name)")")
             }
             let keys = try await clients.secretsCache.existing()
             let digest = RecoveryBundle.digest(cluster: state.identity, desired: state.desired, secretsVersion: keys?.versionID ?? "")

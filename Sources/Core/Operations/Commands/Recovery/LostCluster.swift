@@ -34,9 +34,11 @@ struct LostCluster {
 
     /// Returns the command that deletes a cluster by its tags alone.
     /// - Parameter uid: nil to have the command report the uid first.
-    static func deletion(of name: String, on provider: CloudProvider, uid: String? = nil) -> String {
-        let place = provider == .byDefault ? "" : provider.traits.usesExistingHosts ? " -f FILE" : " --cloud \(provider.rawValue)"
-        return "slipway delete cluster \(name)\(place)\(uid.map { " --uid \($0)" } ?? "") --yes"
+    static func deletion(of name: String, on provider: CloudProvider, uid: String? = nil) -> Advice {
+        let place: [String] =
+            provider == .byDefault ? [] : provider.traits.usesExistingHosts ? ["-f", "FILE"] : ["--cloud", provider.rawValue]
+        let choice: [String] = uid.map { ["--uid", $0] } ?? []
+        return "\(slipway: "delete cluster \(name) \(words: place + choice) --yes")"
     }
 
     /// Returns whether the tags prove that the cluster was created from this store: by the store's id, or its path for older clusters.

@@ -51,7 +51,7 @@ public struct MoveState: Sendable {
                 guard await target.state == nil else {
                     throw SlipwayError(
                         .refused, at: Address(.state, name), doing: "undoing the move", cause: "\(location) has the cluster already",
-                        hint: "finish it with: \(command: "slipway state move \(name) --to \(location)")")
+                        hint: "finish it with: \(slipway: "state move \(name) --to \(location)")")
                 }
                 for (kept, other) in [(context.store.backups, there.store.backups), (context.store.images, there.store.images)] {
                     let copied = Set(try await kept.list(name))
@@ -105,7 +105,7 @@ public struct MoveState: Sendable {
             throw SlipwayError(
                 .refused, at: Address(.state, state.name), doing: "moving the state",
                 cause: "a move to \(other) was started and did not finish",
-                hint: "finish it first: \(command: "slipway state move \(state.name) --to \(other)"); then move it on from there")
+                hint: "finish it first: \(slipway: "state move \(state.name) --to \(other)"); then move it on from there")
         }
         // If the cloud can't be reached, the move fails later, when it updates the tags.
         guard state.network != nil, let cloud = try? context.infrastructure(state.place).cloud,
@@ -159,7 +159,7 @@ public struct MoveState: Sendable {
     }
 
     private func check(_ state: ClusterState, at target: any StateSession) async throws {
-        func problem(_ code: SlipwayError.Code, _ cause: String, _ hint: String) -> SlipwayError {
+        func problem(_ code: SlipwayError.Code, _ cause: String, _ hint: Advice) -> SlipwayError {
             SlipwayError(code, at: Address(.state, state.name), doing: "moving the state", cause: cause, hint: hint)
         }
         guard let there = await target.state else { return }

@@ -158,10 +158,12 @@ public struct RecoverCluster: Sendable {
         if !isBundleNewer { text += ", the spec as \(given == nil ? "it was stored" : "given")" }
         if isSpecLost { text += "; a newer spec was applied and is lost, so check the next plan before you apply it" }
         if !rebuilt.lost.isEmpty { text += "; lost, and to be replaced by update: \(rebuilt.lost.joined(separator: ", "))" }
-        let rotation = secrets.rotation == nil ? nil : "a key rotation was under way: slipway rotate cluster \(name) --yes finishes it"
-        await say([text] + rebuilt.warnings + [warning, rotation].compactMap(\.self), log: session)
+        let rotation: Advice? =
+            secrets.rotation == nil ? nil : "a key rotation was under way: \(slipway: "rotate cluster \(name) --yes") finishes it"
+        let lines: [String] = [text] + rebuilt.warnings + [warning].compactMap(\.self)
+        await say(lines.map(Advice.init(text:)) + [rotation].compactMap(\.self), log: session)
         // These lines stay out of the run log, because scripts and files may hold credentials.
-        if isBundleNewer { for line in RecoveredSpec.review(desired, stored: old?.desired, given: spec) { context.say(line) } }
+        if isBundleNewer { for line in RecoveredSpec.review(desired, stored: old?.desired, given: spec) { context.say("\(line)") } }
     }
 
     /// Adds the machines that survive only as nodes or etcd members.
@@ -424,12 +426,12 @@ public struct RecoverCluster: Sendable {
                 + (isInitialised ? "; it was initialised once, and is never initialised again" : ""),
             hint: isLocked
                 ? "their key was rotated since this store was copied: bring a newer copy of the store; or give the private key of one of "
-                    + "access.sshPublicKeys: slipway update cluster \(cluster.name) --recover --ssh-key FILE"
+                    + "access.sshPublicKeys: \(slipway: "update cluster \(cluster.name) --recover --ssh-key FILE")"
                 : isStopped && !request.mayStart
                     ? "add --yes to bring up the network and start the control plane, so that it can be read"
                     : isReached && spec == nil && hasSecrets
                         ? "only the spec is missing, so pass the one that was applied last: "
-                            + "slipway update cluster \(cluster.name) --recover -f FILE"
+                            + "\(slipway: "update cluster \(cluster.name) --recover -f FILE")"
                         : "bring the control plane back, or a copy of the store; otherwise the only option is: "
                             + LostCluster.deletion(of: cluster.name, on: cloud.provider))
     }
@@ -438,15 +440,15 @@ public struct RecoverCluster: Sendable {
         SlipwayError(
             .refused, at: Address(.cluster, name), doing: "recovering the cluster", cause: cause,
             hint: "bring a copy of the store back; or give the private key of one of the spec's access.sshPublicKeys: "
-                + "slipway update cluster \(name) --recover --ssh-key FILE; "
+                + "\(slipway: "update cluster \(name) --recover --ssh-key FILE"); "
                 + "otherwise the only option is: \(LostCluster.deletion(of: name, on: cloud.provider))")
     }
 
     /// Prints the lines, and also writes them to a new run log.
-    private func say(_ lines: [String], log session: any StateSession) async {
+    private func say(_ lines: [Advice], log session: any StateSession) async {
         for line in lines { context.say(line) }
         guard let log = try? await session.runLog(RunID.text("recover", at: context.run.now())) else { return }
-        for line in lines { log.append(RunEvent(time: context.run.now(), elapsed: 0, kind: .message, message: line)) }
+        for line in lines { log.append(RunEvent(saying: line, at: context.run.now())) }
         await log.close()
     }
 }

@@ -44,10 +44,8 @@ extension ReportedMachine {
     private static func problemsByName(in validation: ValidationReport) -> [String: [String]] {
         var causes: [String: [String]] = [:]
         for problem in validation.conditions.flatMap(\.problems) {
-            let parts = problem.address.split(separator: "/").map(String.init)
-            guard parts.count > 1 else { continue }
-            let cause = parts.count > 2 && !problem.cause.contains(parts[2]) ? "\(parts[2]): \(problem.cause)" : problem.cause
-            if !causes[parts[1], default: []].contains(cause) { causes[parts[1], default: []].append(cause) }
+            let (name, cause) = (problem.address.machine, problem.address.unit.map { "\($0): \(problem.cause)" } ?? problem.cause)
+            if !causes[name, default: []].contains(cause) { causes[name, default: []].append(cause) }
         }
         return causes
     }

@@ -10,9 +10,9 @@ public struct SetupCheck: Encodable, Sendable {
     public var name: String
     public var status: Status
     public var detail: String
-    public var remedy: String?
+    public var remedy: Advice?
 
-    public init(_ name: String, _ status: Status, _ detail: String, remedy: String? = nil) {
+    public init(_ name: String, _ status: Status, _ detail: String, remedy: Advice? = nil) {
         self.name = name
         self.status = status
         self.detail = detail

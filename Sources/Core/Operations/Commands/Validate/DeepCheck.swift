@@ -11,7 +11,7 @@ struct DeepCheck: Sendable {
     let access: any ClusterAccess
     let state: ClusterState
     let run: RunContext
-    let say: @Sendable (String) -> Void
+    let say: @Sendable (Advice) -> Void
     var options = TestPodOptions()
 
     /// A cloud takes about half a minute to create and attach a volume.
@@ -51,7 +51,7 @@ struct DeepCheck: Sendable {
             outcome = .success(found.joined().uniqued())
         } catch let error as SlipwayError {
             if Self.isPolicy(error.cause) { refusal = error.cause }
-            let remedy = "see what refused it: \(state.kubectl) get events --namespace \(options.namespace)"
+            let remedy: Advice = "see what refused it: \(command: "\(state.kubectl) get events --namespace \(options.namespace)")"
             outcome = .success([Problem(Address(.cluster, state.name), "the test failed while \(error.doing): \(error.cause)", remedy)])
         } catch {
             outcome = .failure(error)
@@ -60,7 +60,7 @@ struct DeepCheck: Sendable {
         if let refusal { return report.skippingDeepCheck(because: refusal) }
         let paths = "from other nodes\(state.desired.spec.dnsAddress == nil ? " and Services" : ", Services and DNS")"
         let summary = "test pods are reached \(paths)\(hasStorage ? "; a volume mounts" : "")"
-        return report.adding([ValidationReport.Condition(name: "deep", summary: summary, problems: try outcome.get())])
+        return report.adding([ValidationReport.Condition(name: .deep, summary: summary, problems: try outcome.get())])
     }
 
     // MARK: Admission
@@ -121,7 +121,7 @@ struct DeepCheck: Sendable {
             Problem(
                 Address(.node, machine), cause,
                 "look for a network policy that drops it: \(state.kubectl) get networkpolicies --all-namespaces; "
-                    + "or for a firewall rule: slipway ssh \(state.name) \(machine) -- iptables-save")
+                    + "or for a firewall rule: \(slipway: "ssh \(state.name) \(machine) -- iptables-save")")
         }
         let service = try await access.get(objects.service(at: index))?["spec"]?["clusterIP"]?.text.flatMap { IPv4Address($0) }
         let name = "\(objects.name(at: index)).\(options.namespace)"
@@ -153,7 +153,7 @@ struct DeepCheck: Sendable {
         // A response proves that the network works.
         return Problem(
             Address(.addon, AddonSpec.dns), "the DNS server answers, but doesn't know a new Service",
-            "read its log: \(state.kubectl) logs --namespace \(Validation.systemNamespace) --selector k8s-app=kube-dns")
+            "read its log: \(command: "\(state.kubectl) logs --namespace \(Validation.systemNamespace) --selector k8s-app=kube-dns")")
     }
 
     private func testVolume(in pool: PoolSpec?, _ objects: TestObjects) async throws -> Problem? {
@@ -186,7 +186,7 @@ struct DeepCheck: Sendable {
         let event = events.last { $0.hasPrefix("Warning") } ?? events.last
         return Problem(
             node.map { Address(.node, $0) } ?? Address(.cluster, state.name), "\(subject) didn't start\(event.map { ": \($0)" } ?? "")",
-            "see its events: \(state.kubectl) get events --namespace \(options.namespace)")
+            "see its events: \(command: "\(state.kubectl) get events --namespace \(options.namespace)")")
     }
 
     private func execute(_ script: HostScript, on machine: String) async throws -> HostResult {
@@ -212,7 +212,7 @@ struct DeepCheck: Sendable {
         }
         _ = try? await objects.concurrentMap { try? await access.delete($0) }
         // A pod that is still terminating would show up in the user's next command, and a volume would block `delete cluster`.
-        let warning = "warning: the test's pods or volumes are still being deleted"
+        let warning: Advice = "warning: the test's pods or volumes are still being deleted"
         try? await run.pollThenContinue(every: .milliseconds(300), for: Self.cleanupTimeout, onTimeout: { say(warning) }) {
             [volumes] () -> Bool? in
             try await (objects + volumes).concurrentMap { try await access.get($0) }.allSatisfy { $0 == nil } ? true : nil

@@ -79,7 +79,7 @@ public struct ValidateCluster: Sendable {
                 ).all
             if state.hasLostSecrets(secrets) {
                 // Only the cloud can be queried without secrets. The other conditions would report outages that don't exist.
-                report.conditions.removeAll { !["network", "machines"].contains($0.name) }
+                report.conditions.removeAll { ![.network, .machines].contains($0.name) }
             }
             report = try await storeError(seeing: observation, name, in: clients.infrastructure.cloud).map(report.prefixed) ?? report
             if let holder = try await context.store.lockHolder(name) ?? (report.isHealthy ? nil : earlierHolder) {

@@ -19,7 +19,7 @@ public struct ValidateHosts: Sendable {
         else {
             throw SlipwayError(
                 .usage, doing: "checking hosts", cause: "the spec lists none: its cloud is \(spec.spec.cloud.provider.rawValue)",
-                hint: "check the spec itself with: slipway validate spec -f FILE")
+                hint: "check the spec itself with: \(slipway: "validate spec -f FILE")")
         }
         return try await RunContext.waiting { try await cloud.check(cluster) }
     }

@@ -35,10 +35,10 @@ extension LossAnalysis {
         let remaining = controlPlane.members.subtracting(loss.machines).count
         let quorum = EtcdQuorum(voters: controlPlane.voters)
         let etcd = LossForecast.Etcd(voters: controlPlane.voters, remaining: remaining, hasQuorum: quorum.isMet(by: remaining))
-        let repair = "repair the control plane first; see: slipway validate cluster \(state.name)"
-        let edit = "slipway edit cluster \(state.name)"
+        let repair: Advice = "repair the control plane first; see: \(slipway: "validate cluster \(state.name)")"
+        let edit: Advice = "\(slipway: "edit cluster \(state.name)")"
         var findings: [Finding] = []
-        func add(_ kind: Finding.Kind, _ subject: String, _ effect: String, remedy: String, isOutage: Bool = true) {
+        func add(_ kind: Finding.Kind, _ subject: String, _ effect: String, remedy: Advice, isOutage: Bool = true) {
             findings.append(Finding(kind: kind, isOutage: isOutage, subject: subject, effect: effect, remedy: remedy))
         }
         if !etcd.hasQuorum {
@@ -56,7 +56,7 @@ extension LossAnalysis {
             } else {
                 add(
                     .api, "the API", "loses its address, because the floating IP stays on \(holder); nodes don't use that address",
-                    remedy: "run a keeper, which moves it; or after such a loss, run: slipway update cluster \(state.name) --yes")
+                    remedy: "run a keeper, which moves it; or after such a loss, run: \(slipway: "update cluster \(state.name) --yes")")
             }
         } else if let host = controlPlane.namedHost, loss.machines.contains(host) {
             add(
@@ -72,7 +72,7 @@ extension LossAnalysis {
         if spec.hasBastion, loss.machines.contains(where: { state.machines[$0]?.design.role == .bastion }) {
             add(
                 .bastion, "the bastion", "is lost, so Slipway can't log in to machines from outside the network",
-                remedy: "after such a loss, follow the advice of: slipway validate cluster \(state.name)", isOutage: false)
+                remedy: "after such a loss, follow the advice of: \(slipway: "validate cluster \(state.name)")", isOutage: false)
         }
         return (etcd, findings)
     }

@@ -5,8 +5,8 @@ import Foundation
 /// The responses of the keeper and cluster-autoscaler to a loss.
 extension LossAnalysis {
     struct KeeperResponse {
-        var whileSilent: String
-        var ifGone: String?
+        var whileSilent: Advice
+        var ifGone: Advice?
         var startsRepair = false
         var obstacles: [String: PoolObstacles] = [:]
     }
@@ -65,7 +65,7 @@ extension LossAnalysis {
         return KeeperRules.assess(observation, watch: watch, history: KeeperHistory(), now: now)
     }
 
-    private static func text(of verdict: KeeperVerdict, repairing: String) -> String {
+    private static func text(of verdict: KeeperVerdict, repairing: String) -> Advice {
         switch verdict {
         case .calm, .stopped: "does nothing"
         case .waiting(let cause): "waits: \(cause)"

@@ -178,7 +178,7 @@ extension LossAnalysis {
             let object = "\(application.kind.lowercased())/\(application.name)"
             // Slipway reads the annotations of only those controllers that have a path.
             let annotated = application.path == nil ? "its pods" : "it"
-            let advice: String =
+            let advice: Advice =
                 if isAccepted {
                     isExempt ? "nothing to do: it allows downtime" : "nothing to do: it is a built-in add-on, and returns by itself"
                 } else if isDNS {
@@ -209,7 +209,7 @@ extension LossAnalysis {
     func volumeFindings(_ loss: Loss) -> [Finding] {
         let stranded = loss.nodes.flatMap { volumes.byFirstNode[$0] ?? [] }.filter { volumes.reaches[$0].isSubset(of: loss.nodes) }
         return stranded.flatMap { volumes.groups.all[$0] }.map { volume -> Finding in
-            let copy = "replicate its data to another zone, or back it up"
+            let copy: Advice = "replicate its data to another zone, or back it up"
             let place = volume.isOfMachine ? "its data is on the disk of \(volume.nodes.first ?? "")" : "no other node is in its zone"
             return Finding(
                 kind: .volume, isOutage: false, subject: "volume claim \(volume.namespace)/\(volume.claim)",
@@ -261,10 +261,10 @@ extension LossAnalysis {
 
 extension LossAnalysis.Cause {
     var reason: String { texts.reason }
-    var remedy: String { texts.remedy }
+    var remedy: Advice { texts.remedy }
 
-    private var texts: (reason: String, remedy: String) {
-        let elsewhere = "keep enough replicas in other zones; replacing the machine also frees the pod"
+    private var texts: (reason: String, remedy: Advice) {
+        let elsewhere: Advice = "keep enough replicas in other zones; replacing the machine also frees the pod"
         return switch self {
         case .noAPI: ("the API is down", "keep the control plane available")
         case .evictionsPaused: ("most of the zone is down, so Kubernetes stops evicting", "repair the zone's other nodes first")

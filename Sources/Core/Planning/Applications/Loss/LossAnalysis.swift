@@ -157,6 +157,8 @@ public struct LossAnalysis {
         throw SlipwayError(
             .notFound, at: Address(.cluster, state.name), doing: "rehearsing a loss",
             cause: "it has no zone or machine \(TerminalText.quoted(target))",
-            hint: "use any, a zone (\(byZone.map(\.key).joined(separator: ", "))), or a machine from: slipway get machines \(state.name)")
+            hint:
+                "use any, a zone (\(byZone.map(\.key).joined(separator: ", "))), or a machine from: \(slipway: "get machines \(state.name)")"
+        )
     }
 }

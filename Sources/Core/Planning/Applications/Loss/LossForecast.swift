@@ -1,3 +1,5 @@
+public import ClusterModel
+
 /// The predicted effects of losing a zone or a machine, for one such loss or for each in turn.
 public struct LossForecast: Codable, Sendable, Equatable {
     /// The target that stands for every zone and every machine.
@@ -18,9 +20,9 @@ public struct LossForecast: Codable, Sendable, Equatable {
         /// The pods of the lost machines. Nil for the target `any`.
         public var pods: [Pod]?
         /// The keeper's response while the machines don't respond.
-        public var keeper: String
+        public var keeper: Advice
         /// The keeper's response once the cloud reports that the machines no longer exist. Nil without a keeper, and for existing hosts.
-        public var keeperIfGone: String?
+        public var keeperIfGone: Advice?
         /// Nil if the cluster has no autoscaled pool.
         public var autoscaler: String?
     }
@@ -43,7 +45,7 @@ public struct LossForecast: Codable, Sendable, Equatable {
         public var subject: String
         /// A clause that follows the subject.
         public var effect: String
-        public var remedy: String
+        public var remedy: Advice
         /// For an application that returns by itself, the seconds until its first replacement is scheduled, at the latest.
         public var recoverySeconds: Int?
 

@@ -5,7 +5,7 @@ public struct ResizedPool: Sendable {
     public var usage: PoolUsage
     public let before: [DesiredMachine]
     public let after: [DesiredMachine]
-    public private(set) var warnings: [String] = []
+    public private(set) var warnings: [Advice] = []
 
     public static func all(_ input: ForecastInput) -> [ResizedPool] {
         let drained = input.plan.targets(of: .drainNode).compactMap { input.state.machines[$0] }.filter { $0.role == .worker }

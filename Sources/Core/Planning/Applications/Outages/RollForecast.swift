@@ -2,8 +2,8 @@ public import ClusterModel
 
 /// Describes the effects of removing machines: which pods move, what blocks them, what would be lost and how long it may take.
 struct RollForecast {
-    private(set) var warnings: [String] = []
-    private(set) var notes: [String] = []
+    private(set) var warnings: [Advice] = []
+    private(set) var notes: [Advice] = []
     private(set) var turns: [MachineTurn] = []
     /// The owners whose long grace period has been mentioned.
     private var slowOwners: Set<String> = []
@@ -87,12 +87,12 @@ struct RollForecast {
                     + "at most \(budget.unavailable) at a time"
                     + (changeSet.needsCanary && order.count > 1 ? "; \(order[0]) first and alone until it is healthy" : ""))
             if !changeSet.broken.isEmpty {
-                notes.append("broken, and changed without blocking the others: " + changeSet.broken.sorted().joined(separator: ", "))
+                notes.append("broken, and changed without blocking the others: \(changeSet.broken.sorted().joined(separator: ", "))")
             }
         }
         if let budget = changeSet.budget, let spec, !changeSet.swaps.isEmpty {
             let number = changeSet.swaps.count
-            var parts = ["pool \(changeSet.pool): \(number) of \(changeSet.count) machines replaced\(removed)"]
+            var parts: [Advice] = ["pool \(changeSet.pool): \(number) of \(changeSet.count) machines replaced\(removed)"]
             for swap in changeSet.swaps.prefix(1) { parts.append("\(swap.old.reason)") }
             parts.append(
                 "\(budget.surge + budget.unavailable) at a time"
@@ -110,7 +110,7 @@ struct RollForecast {
         if !changeSet.waiting.isEmpty {
             warnings.append(
                 "pool \(changeSet.pool) keeps \(TerminalText.counted(changeSet.waiting.count, "surplus machine")) "
-                    + "until machines of its new instance type are ready: slipway rolling-update cluster \(cluster)")
+                    + "until machines of its new instance type are ready\(slipway: "rolling-update cluster \(cluster)", after: ": ")")
         }
         describeOutdated(changeSet.outdated, strategy: spec?.update.strategy ?? .replace, cluster: cluster)
     }
@@ -135,17 +135,19 @@ struct RollForecast {
     /// Describes the labels and taints that users added to replaced nodes. Replacements only inherit the labels.
     private mutating func describeMarks(_ fleet: Fleet, input: PlanningInput) {
         let places = fleet.machines + fleet.controlPlaneChanges.swaps.map(\.new)
-        var nodes: [String: [String]] = [:]
+        var kept: [String: [String]] = [:]
+        var dropped: [String: [String]] = [:]
         for old in places.compactMap(\.replaces) {
             guard let marks = input.customMetadata(on: old) else { continue }
-            if !marks.labels.isEmpty { nodes["kept from NODES: \(CustomNodeMetadata(labels: marks.labels))", default: []].append(old) }
+            if !marks.labels.isEmpty { kept["\(CustomNodeMetadata(labels: marks.labels))", default: []].append(old) }
             if !marks.taints.isEmpty {
-                nodes["dropped with NODES: \(CustomNodeMetadata(taints: marks.taints)); set pool-wide taints in spec.pools", default: []]
-                    .append(old)
+                dropped["\(CustomNodeMetadata(taints: marks.taints)); set pool-wide taints in spec.pools", default: []].append(old)
             }
         }
-        for (text, names) in nodes.sorted(by: { $0.key < $1.key }) {
-            notes.append(text.replacing("NODES", with: "\(names[0])\(names.count > 1 ? " and \(names.count - 1) more" : "")"))
+        for (lead, nodes) in [("dropped with", dropped), ("kept from", kept)] {
+            for (marks, names) in nodes.sorted(by: { $0.key < $1.key }) {
+                notes.append("\(lead) \(names[0])\(names.count > 1 ? " and \(names.count - 1) more" : ""): \(marks)")
+            }
         }
     }
 
@@ -162,7 +164,8 @@ struct RollForecast {
         let reasons = Dictionary(grouping: outdated, by: { "\($0.reason)" })
         for (reason, machines) in reasons.sorted(by: { $0.key < $1.key }) {
             warnings.append(
-                "\(machines.map(\.name).joined(separator: ", ")): \(reason), \(how): slipway rolling-update cluster \(cluster)")
+                "\(machines.map(\.name).joined(separator: ", ")): \(reason), \(how)\(slipway: "rolling-update cluster \(cluster)", after: ": ")"
+            )
         }
     }
 
@@ -209,7 +212,7 @@ struct RollForecast {
         else { return }
         warnings.append(
             "the control plane machines are only in \(zones.sorted().joined(separator: ", ")); to spread them over the spec's zones: "
-                + "slipway rolling-update cluster \(input.state.name) --all")
+                + "\(slipway: "rolling-update cluster \(input.state.name) --all")")
     }
 
     private mutating func describePods(_ node: String, options: DrainOptions, input: PlanningInput) {

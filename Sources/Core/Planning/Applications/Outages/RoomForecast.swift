@@ -21,15 +21,15 @@ struct RoomForecast {
         let broken = input.seen.machines(of: input.state, where: \.isBroken)
         let isRepair = layout.turns.allSatisfy { broken.contains(layout.nodes[$0.drained].place) }
         let changed = Set(layout.turns.compactMap { layout.nodes[$0.drained].machine?.pool })
-        var remedies: [String: String?] = [:]
-        func remedy(for pod: Int) -> String? {
+        var remedies: [String: Advice?] = [:]
+        func remedy(for pod: Int) -> Advice? {
             let pools = layout.destinations(of: pod).compactMap { layout.nodes[$0].machine?.pool }
             guard let pool = pools.first(where: changed.contains) ?? pools.first else { return nil }
             if let known = remedies[pool] { return known }
-            let command = smallestCount(of: pool).map {
+            let command: Advice? = smallestCount(of: pool).map {
                 // A spec from a file would overwrite what `set` stores.
                 input.spec.pools == input.state.desired.spec.pools
-                    ? "make room with: slipway set cluster \(input.state.name) pools.\(pool).count=\($0)"
+                    ? "make room with: \(slipway: "set cluster \(input.state.name) pools.\(pool).count=\($0)")"
                     : "make room with count: \($0) for pool \(pool) in the spec"
             }
             remedies[pool] = .some(command)
@@ -94,7 +94,7 @@ struct RoomForecast {
         }
     }
 
-    private static let largerType = "choose a larger type, or lower the requests"
+    private static let largerType: Advice = "choose a larger type, or lower the requests"
 
     private static func tooSmall(_ subject: String, for pod: PodObservation, room: ComputeResources) -> String {
         "\(subject) is too small for the pod \(pod.name), which requests \(comparing(pod.requests, with: room))"

@@ -17,10 +17,10 @@ extension ProbeRules {
         let dropIns = (probes.machines[machine]?.result.dropIns ?? []).filter { $0.unit == unit }
         guard !dropIns.isEmpty else { return problem }
         let (listed, manual) = (dropIns.filter(\.isFromSpec).map(\.path), dropIns.filter { !$0.isFromSpec }.map(\.path))
-        var steps: [String] = []
+        var steps: [Advice] = []
         if !listed.isEmpty {
             steps.append(
-                "take \(listed.joined(separator: ", ")) out of the spec's files and run: slipway update cluster \(state.name) --yes")
+                "take \(listed.joined(separator: ", ")) out of the spec's files and run: \(slipway: "update cluster \(state.name) --yes")")
         }
         let moves = manual.map { "mv \($0) \($0)\(RepairScript.disabledSuffix)" }
         let script = (moves + ["systemctl daemon-reload", "systemctl restart \(unit)"]).joined(separator: " && ")
@@ -34,14 +34,13 @@ extension ProbeRules {
 
     /// Returns the unit that a problem is about: the one at its address, or the one that its remedy restarts or reads the log of.
     private func unit(behind problem: Problem) -> (machine: String, unit: String)? {
-        if let address = Address(text: problem.address), address.kind == .service {
-            let parts = address.name.split(separator: "/").map(String.init)
-            if parts.count == 2 { return (parts[0], parts[1]) }
+        if let unit = problem.address.unit { return (problem.address.machine, unit) }
+        let login = problem.remedy.logins.first {
+            [["systemctl", "restart"], ["journalctl", "-u"]].contains(Array($0.command.prefix(2)))
         }
-        let command = problem.remedy.firstMatch(of: /slipway ssh \S+ (\S+) -- (?:systemctl restart|journalctl -u) ([a-z-]+)/)
-        return command.map { (String($0.1), String($0.2)) }
+        return login.flatMap { login in login.command.dropFirst(2).first.map { (login.machine, $0) } }
     }
 
     /// Returns a command that runs a line of shell on a machine.
-    func ssh(_ machine: String, script: String) -> String { "\(command: "slipway ssh \(state.name) \(machine) -- \(script)")" }
+    func ssh(_ machine: String, script: String) -> Advice { "\(slipway: "ssh \(state.name) \(machine) -- \(script)")" }
 }

@@ -8,7 +8,7 @@ extension ProbeRules {
     private static let queueTimeout = 60
 
     /// Returns the problem and the name of its condition.
-    var schedulingOutage: (condition: String, problem: Problem)? {
+    var schedulingOutage: (condition: ValidationReport.Condition.Name, problem: Problem)? {
         let machines = state.machines.controlPlane.map(\.name).sorted()
         let results = machines.compactMap { probes.machines[$0]?.result }
         // The API servers stamp the pods, so this computer's clock doesn't matter.
@@ -17,8 +17,9 @@ extension ProbeRules {
             .sorted { ($0.created, $0.title) < ($1.created, $1.title) }
         let cluster = Address(.cluster, state.name)
         if let pod = waiting.first(where: { $0.bindingError?.contains("failed calling webhook") == true }), let error = pod.bindingError {
+            guard !namesDeadWebhook(error) else { return nil }
             let cause = "pods such as \(pod.title) can't be scheduled: \(error)"
-            return ("extensions", Problem(cluster, cause, webhookRemedy(for: error)).marked(.scheduling))
+            return (.extensions, Problem(cluster, cause, webhookRemedy(for: error)).marked(.scheduling))
         }
         // A scheduler that has placed a newer pod works.
         let lastSuccess = pods.filter { $0.node != nil && !$0.isMirror }.map(\.created).max() ?? 0
@@ -26,16 +27,16 @@ extension ProbeRules {
             let pod = waiting.first(where: { $0.created > lastSuccess && now - $0.created >= Self.queueTimeout })
         else { return nil }
         let cause = "pods such as \(pod.title) can't be scheduled: \(pod.bindingError ?? "the scheduler hasn't tried for over a minute")"
-        let remedy =
+        let remedy: Advice =
             pod.bindingError.flatMap {
                 $0.contains("denied") ? "find the policy: \(state.kubectl) get \(Self.policyKinds(behind: $0))" : nil
             }
             ?? "\(readLog(of: NodeService.scheduler.rawValue, on: machine)); then \(restart(.scheduler, on: machine))"
-        return ("controllers", Problem(cluster, cause, remedy).marked(.scheduling))
+        return (.controllers, Problem(cluster, cause, remedy).marked(.scheduling))
     }
 
     /// Returns the remedy for an error of the API that names a webhook which it can't call.
-    func webhookRemedy(for error: String) -> String {
+    func webhookRemedy(for error: String) -> Advice {
         guard let name = error.firstMatch(of: /webhook "([^"]+)"/), let configuration = probes.api?.webhookConfigurations[String(name.1)],
             !configuration.isEmpty
         else {

@@ -6,14 +6,16 @@ extension ProbeRules {
     /// Returns the report with the tested conditions, and with the symptoms that contradict its own conditions.
     public func adding(to report: ValidationReport) -> ValidationReport {
         var report = report.adding(conditions)
-        let controllers = Set(report.conditions.filter { $0.name == "controllers" }.flatMap(\.problems).map(\.address))
+        let controllers = Set(report.conditions.filter { $0.name == .controllers }.flatMap(\.problems).map(\.address))
         let podStarts = podStarts.map { $0.marked(.podStarts) }
-        var symptoms = ["services": restartLoops.filter { !controllers.contains($0.address) }, "api": apiAddress, "nodes": podStarts]
-        if let (condition, problem) = schedulingOutage, !isExplained(problem, in: report) { symptoms[condition] = [problem] }
+        var symptoms: [ValidationReport.Condition.Name: [Problem]] = [
+            .services: restartLoops.filter { !controllers.contains($0.address) }, .api: apiAddress, .nodes: podStarts,
+        ]
+        if let (condition, problem) = schedulingOutage, !blamesScheduler(report) { symptoms[condition] = [problem] }
         for index in report.conditions.indices {
             guard var found = symptoms[report.conditions[index].name], !found.isEmpty else { continue }
             var problems = report.conditions[index].problems
-            if report.conditions[index].name == "services" {
+            if report.conditions[index].name == .services {
                 // A unit that was observed between two starts is already listed, with the remedy for the cluster's state.
                 let causes = Dictionary(found.map { ($0.address, $0.cause) }, uniquingKeysWith: { $1 })
                 for number in problems.indices { problems[number].cause = causes[problems[number].address] ?? problems[number].cause }
@@ -29,15 +31,13 @@ extension ProbeRules {
 
     /// The failures of the DNS Service and of its pods.
     public var dnsFailures: [ValidationReport.Problem] {
-        let addresses = Set(([Address(.addon, AddonSpec.dns)] + pods.filter(\.isDNS).map { Address(.pod, $0.title) }).map(\.description))
+        let addresses = Set(([Address(.addon, AddonSpec.dns)] + pods.filter(\.isDNS).map { Address(.pod, $0.title) }))
         return traffic().filter { addresses.contains($0.address) }
     }
 
-    /// Whether the report already blames the scheduler, or the webhook that the problem names.
-    private func isExplained(_ scheduling: Problem, in report: ValidationReport) -> Bool {
-        let units = state.machines.controlPlane.map { "\(Address(.service, "\($0.name)/\(NodeService.scheduler.rawValue)"))" }
+    private func blamesScheduler(_ report: ValidationReport) -> Bool {
+        let units = state.machines.controlPlane.map { Address(.service, "\($0.name)/\(NodeService.scheduler.rawValue)") }
         return report.distinctProblems.contains { $0.kind == .controller(.scheduler) || units.contains($0.address) }
-            || probes.api?.deadWebhooks.contains { scheduling.cause.contains("\"\($0.name)\"") } == true
     }
 
     private var restartLoops: [Problem] {
@@ -65,7 +65,7 @@ extension ProbeRules {
 
     private var holders: [String] { results.filter { $0.result.holdsFloatingAddress == true }.map(\.machine) }
 
-    private func restartAddressUnit(on machine: String) -> String {
+    private func restartAddressUnit(on machine: String) -> Advice {
         let unit = state.desired.spec.cloud.hosts == nil ? NodeService.apiAddress.rawValue : "slipway-floating-address"
         return ssh(machine, "systemctl restart \(unit)")
     }
@@ -103,8 +103,8 @@ extension ProbeRules {
                         + "to offer the address to another machine: \(restartAddressUnit(on: holder))")
             ]
         }
-        let update = "slipway update cluster \(state.name) --yes"
-        let remedy: String =
+        let update: Advice = "\(slipway: "update cluster \(state.name) --yes")"
+        let remedy: Advice =
             state.desired.spec.cloud.provider.traits.hasFloatingAddress
             ? "move it to a working control plane machine: \(update); if that changes nothing, check that its server lists it in ip address"
             : "make that address lead to port \(NodePorts.api) of the control plane; "

@@ -24,7 +24,7 @@ extension ProbeRules {
     func traffic() -> [Problem] {
         var problems: [Problem] = []
         var faulty: Set<String> = []
-        func report(_ machine: String, _ cause: String, _ remedy: String) {
+        func report(_ machine: String, _ cause: String, _ remedy: Advice) {
             guard faulty.insert(machine).inserted else { return }
             let isStarting = probes.machines[machine]?.result.uptime.map { $0 < Self.startupTime } == true
             problems.append(Problem(Address(.node, machine), cause, isStarting ? "it has just started; if this lasts, \(remedy)" : remedy))
@@ -80,7 +80,7 @@ extension ProbeRules {
 
         // Restarting a kube-proxy that has lost its permissions doesn't help. The condition `controllers` reports that.
         for (machine, result) in results where probes.api?.missingPermissions[.proxy] == nil {
-            let remedy = state.serviceAdvice(on: machine)
+            let remedy: Advice = state.serviceAdvice(on: machine)
             let missesAServer = Set(result.apiServers.values).count > 1
             if !result.reachesService, !missesAServer {
                 report(machine, "its pods can't reach Services: the kubernetes Service doesn't answer there", remedy)
@@ -103,7 +103,7 @@ extension ProbeRules {
     }
 
     /// Returns the remedy for pod traffic that is lost between two machines. It names a firewall only if something points to one.
-    private func remedy(for reach: MachineProbe.Result.Reach, on machine: String, peer: String) -> String {
+    private func remedy(for reach: MachineProbe.Result.Reach, on machine: String, peer: String) -> Advice {
         let (cloud, ends) = (state.desired.spec.cloud, [machine, peer])
         switch reach {
         case .largePackets: return "compare the MTUs of its links with the network's: \(ssh(machine, "ip link"))"
@@ -114,19 +114,19 @@ extension ProbeRules {
             return "allow the tunnel's UDP port \(port) between \(machine) and \(peer), on both and on the way; \(firewallAdvice(on: ends))"
         case .ok, .pods: break
         }
-        let routes = "compare its routes with those of a working node: \(ssh(machine, "ip route show table all"))"
+        let routes: Advice = "compare its routes with those of a working node: \(ssh(machine, "ip route show table all"))"
         if let evidence = droppedPackets(on: ends) { return "\(evidence); if none is for pods, \(routes)" }
         guard cloud.provider.traits.createsMachines else { return "\(routes); if they match, reboot the host to set its network up again" }
-        return routes + (state.machines[machine].flatMap(state.replacementAdvice).map { "; if it stays broken, \($0)" } ?? "")
+        return "\(routes)\(state.machines[machine].flatMap(state.replacementAdvice), after: "; if it stays broken, ")"
     }
 
     /// Returns where to look for a filter that the symptom has already shown to exist.
-    private func firewallAdvice(on machines: [String]) -> String {
+    private func firewallAdvice(on machines: [String]) -> Advice {
         droppedPackets(on: machines) ?? "to see its firewall: \(ssh(machines[0], "iptables-save -c"))"
     }
 
     /// Describes the first of the machines whose firewall has dropped packets.
-    private func droppedPackets(on machines: [String]) -> String? {
+    private func droppedPackets(on machines: [String]) -> Advice? {
         for machine in machines {
             guard let chains = probes.machines[machine]?.result.droppingChains, !chains.isEmpty else { continue }
             return "the firewall of \(machine) has dropped packets in \(chains.joined(separator: ", ")), so check those rules: "
@@ -164,7 +164,8 @@ extension ProbeRules {
             }
         }
         let asked = results.filter { $0.result.dns[service] != nil && !faulty.contains($0.machine) }
-        let readDNSLog = "read its log: \(state.kubectl) logs --namespace \(Validation.systemNamespace) --selector k8s-app=kube-dns"
+        let readDNSLog: Advice =
+            "read its log: \(command: "\(state.kubectl) logs --namespace \(Validation.systemNamespace) --selector k8s-app=kube-dns")"
         // A response proves that the network works.
         if let (machine, result) = asked.first(where: { $0.result.dnsErrors[service] != nil }), let code = result.dnsErrors[service] {
             return [
@@ -179,7 +180,8 @@ extension ProbeRules {
             return [
                 Problem(
                     Address(.addon, AddonSpec.dns), "no node gets an answer from the DNS Service over UDP",
-                    "check its endpoints: \(state.kubectl) describe service --namespace \(Validation.systemNamespace) kube-dns")
+                    "check its endpoints: \(command: "\(state.kubectl) describe service --namespace \(Validation.systemNamespace) kube-dns")"
+                )
             ]
         }
         var problems = failed.map { machine, _ in
@@ -194,7 +196,8 @@ extension ProbeRules {
                 Problem(
                     Address(.addon, AddonSpec.dns), "some DNS queries from pods on \(first)\(others) get no answer",
                     "look for a DNS pod that is overloaded, or on a broken node: "
-                        + "\(state.kubectl) get pods --namespace \(Validation.systemNamespace) --selector k8s-app=kube-dns --output wide"))
+                        + "\(command: "\(state.kubectl) get pods --namespace \(Validation.systemNamespace) --selector k8s-app=kube-dns --output wide")"
+                ))
         }
         if failed.isEmpty, let machine = asked.first(where: { !$0.result.resolvesOutside })?.machine {
             problems.append(

@@ -19,39 +19,39 @@ public struct ProbeRules: Sendable {
 
     /// The tested conditions. One that couldn't be tested is omitted, because another condition already explains why.
     public var conditions: [ValidationReport.Condition] {
-        var all: [(name: String, summary: String, problems: [Problem])] = []
+        var all: [(name: ValidationReport.Condition.Name, summary: String, problems: [Problem])] = []
         if probes.api != nil {
             let controllers =
                 Self.components.flatMap { unit in problems(of: unit).map { $0.marked(.controller(unit)) } }
                 + [permissionProblem(of: .proxy)].compactMap(\.self)
             all += [
-                ("controllers", "the scheduler and the controllers have a leader", controllers),
-                ("extensions", "webhooks and aggregated APIs answer", extensions()),
-                ("traffic", trafficSummary, traffic()),
+                (.controllers, "the scheduler and the controllers have a leader", controllers),
+                (.extensions, "webhooks and aggregated APIs answer", extensions()),
+                (.traffic, trafficSummary, traffic()),
             ]
         }
         if !probes.machines.isEmpty {
-            all += [("capacity", "disks and pools have room for pods", capacity()), ("clocks", "the machines' clocks agree", clocks())]
+            all += [(.capacity, "disks and pools have room for pods", capacity()), (.clocks, "the machines' clocks agree", clocks())]
         }
         if !probes.failures.isEmpty {
             let problems = probes.failures.sorted { $0.key < $1.key }.map { address, cause in
-                Problem(address, "its checks didn't finish: \(cause)", "run again: slipway validate cluster \(state.name)")
+                Problem(address, "its checks didn't finish: \(cause)", "run again: \(slipway: "validate cluster \(state.name)")")
             }
-            all.append(("checks", "", problems))
+            all.append((.checks, "", problems))
         }
         return all.map { ValidationReport.Condition(name: $0.name, summary: $0.summary, problems: $0.problems) }
     }
 
     /// Returns the problems that would keep pods from working on one machine.
     public func problems(of machine: String) -> [ValidationReport.Problem] {
-        let addresses = [Address(.node, machine), Address(.host, machine)].map(\.description)
+        let addresses = [Address(.node, machine), Address(.host, machine)]
         return (traffic() + capacity() + clocks()).filter { addresses.contains($0.address) }
     }
 
     /// The problems that would keep evicted pods from being replaced. One failing scheduler among several doesn't count.
     public var schedulingProblems: [ValidationReport.Problem] {
         let leaderless = Self.components.map(problems(of:)).filter { problems in
-            problems.count >= state.machines.controlPlane.count || problems.first?.address == "\(Address(.cluster, state.name))"
+            problems.count >= state.machines.controlPlane.count || problems.first?.address == Address(.cluster, state.name)
         }
         return leaderless.flatMap(\.self) + [admissionOutage].compactMap(\.self)
     }
@@ -60,13 +60,13 @@ public struct ProbeRules: Sendable {
         probes.machines.sorted { $0.key < $1.key }.map { ($0.key, $0.value.result) }
     }
 
-    func ssh(_ machine: String, _ command: ShellCommand) -> String { state.ssh(machine, command).description }
+    func ssh(_ machine: String, _ command: ShellCommand) -> Advice { state.ssh(machine, command) }
 
-    func restart(_ service: NodeService, on machine: String) -> String {
+    func restart(_ service: NodeService, on machine: String) -> Advice {
         "restart it: \(ssh(machine, "systemctl restart \(service.rawValue)"))"
     }
 
-    func readLog(of unit: String, on machine: String) -> String { "read its log: \(ssh(machine, "journalctl -u \(unit) -n 50"))" }
+    func readLog(of unit: String, on machine: String) -> Advice { "read its log: \(ssh(machine, "journalctl -u \(unit) -n 50"))" }
 
     func restartLoop(of unit: String, on machine: String, count: Int) -> Problem {
         Problem(Address(.service, "\(machine)/\(unit)"), "it keeps restarting (\(count) times)", readLog(of: unit, on: machine))
@@ -130,11 +130,10 @@ public struct ProbeRules: Sendable {
                 Address(.cluster, state.name),
                 "the webhook \(webhook.name) refuses all requests: its Service \(webhook.namespace)/\(webhook.service) has no ready pod",
                 "check its pods: \(command: "\(state.kubectl) get pods --namespace \(webhook.namespace)"); "
-                    + "if it was uninstalled: \(command: "\(state.kubectl) delete \(webhook.configuration)")")
+                    + "if it was uninstalled: \(command: "\(state.kubectl) delete \(webhook.configuration)")"
+            ).marked(.backend("\(webhook.namespace)/\(webhook.service)"))
         }
-        if let outage = admissionOutage, !api.deadWebhooks.contains(where: { outage.cause.contains("\"\($0.name)\"") }) {
-            problems.append(outage)
-        }
+        if let outage = admissionOutage, !namesDeadWebhook(api.podRefusal) { problems.append(outage) }
         for service in api.apiServices {
             let available = service["status"]?["conditions"]?.elements.first { $0["type"] == "Available" }
             guard let available, available["status"] != "True", let name = service["metadata"]?["name"]?.text else { continue }
@@ -144,9 +143,15 @@ public struct ProbeRules: Sendable {
                     Address(.cluster, state.name),
                     "the aggregated API \(name) is unavailable, so no namespace can be deleted: \(available["message"]?.text ?? "")",
                     "check its pods: \(command: "\(state.kubectl) get pods --namespace \(namespace)"); "
-                        + "if it was uninstalled: \(command: "\(state.kubectl) delete apiservice \(name)")"))
+                        + "if it was uninstalled: \(command: "\(state.kubectl) delete apiservice \(name)")"
+                ).marked(.backend(name)))
         }
         return problems
+    }
+
+    /// Returns whether an error of the API is about a webhook that has a problem of its own.
+    func namesDeadWebhook(_ error: String?) -> Bool {
+        probes.api?.deadWebhooks.contains { error?.contains("\"\($0.name)\"") == true } == true
     }
 
     private var admissionOutage: Problem? {

@@ -36,10 +36,10 @@ extension ValidationReport {
         var report = self
         report.warnings.append(
             Warning(
-                name: "admission", address: "\(Address(.cluster, cluster))",
+                name: .admission, address: Address(.cluster, cluster),
                 cause: TerminalText.clean("no test pod ran, because a policy refused the test's objects: \(refusal)"),
                 remedy: "give them a namespace that it accepts with --deep-namespace, or labels: "
-                    + "slipway validate cluster \(cluster) --deep --deep-label KEY=VALUE"))
+                    + "\(slipway: "validate cluster \(cluster) --deep --deep-label KEY=VALUE")"))
         return report
     }
 }

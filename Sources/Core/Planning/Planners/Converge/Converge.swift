@@ -85,7 +85,7 @@ struct Converge {
             throw SlipwayError(
                 .refused, at: Address(.cluster, fleet.name), doing: "planning",
                 cause: "the cluster was never fully created, and it has no control plane machine",
-                hint: "finish creating it: slipway update cluster \(fleet.name) --yes")
+                hint: "finish creating it: \(slipway: "update cluster \(fleet.name) --yes")")
         }
         if !fleet.mark.isInitialised { try EvenControlPlane.check(fleet.input.desired, existing: 0) }
         try fleet.refuseUnknown()

@@ -55,11 +55,11 @@ final class FleetSituation {
     var taggedMark: EtcdMark { ControlPlaneRules.taggedMark(input) }
     var name: String { input.state.name }
 
-    var silentHostWarnings: [String] {
+    var silentHostWarnings: [Advice] {
         (silentWorkers + controlPlane.filter(isHostDown)).map { machine in
             let effect = machine.design.role == .worker ? " and is left as it is" : ", which blocks changes to the control plane"
-            let advice = machine.entry.flatMap(input.state.adviceForSilentHost).map { "; \($0)" } ?? ""
-            return "\(machine.design.name) does not answer\(effect) (\(machine.unreachable ?? "not checked"))\(advice)"
+            let advice = machine.entry.flatMap(input.state.adviceForSilentHost)
+            return "\(machine.design.name) does not answer\(effect) (\(machine.unreachable ?? "not checked"))\(advice, after: "; ")"
         }
     }
 

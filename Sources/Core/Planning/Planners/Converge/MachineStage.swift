@@ -41,7 +41,7 @@ struct MachineStage {
             throw SlipwayError(
                 .refused, at: Address(.route, design.name), doing: "planning",
                 cause: "its pod range \(design.podCIDR) is routed to \(other), which exists and has pods in that range",
-                hint: "replace it: slipway rolling-update cluster \(fleet.name) --machine \(design.name) --yes")
+                hint: "replace it: \(slipway: "rolling-update cluster \(fleet.name) --machine \(design.name) --yes")")
         }
         // The route comes first where it can, because kubelet starts at boot and must find its pods reachable. EC2 refuses a route to a
         // stopped instance.

@@ -11,7 +11,7 @@ struct RestoreSteps {
         guard fleet.mark.isInitialised else {
             throw SlipwayError(
                 .refused, at: Address(.etcd, fleet.name), doing: "planning the restore", cause: "the cluster's etcd was never formed",
-                hint: "finish creating it first: slipway update cluster \(fleet.name) --yes")
+                hint: "finish creating it first: \(slipway: "update cluster \(fleet.name) --yes", isPreparation: true)")
         }
         try fleet.refuseUnknown()
         defer { builder.sort() }
@@ -27,7 +27,7 @@ struct RestoreSteps {
                     "the machine is running but does not answer (\(silent.unreachable ?? "not checked")): "
                     + "it may still be serving the old data",
                 hint: silent.design.host.map {
-                    "fix it; if it has another address now, change its line: slipway edit cluster \(fleet.name); "
+                    "fix it; if it has another address now, change its line: \(slipway: "edit cluster \(fleet.name)"); "
                         + "or switch \($0.address) off for good, and \(fleet.spec.removalAdvice(forHostOf: silent.design))"
                 }
                     ?? "fix it, or stop it in its cloud, and run the same command again to start it; if it never answers, delete it there: "

@@ -19,7 +19,7 @@ struct ControlPlaneChanges {
     private(set) var outdated: [Outdated] = []
 
     /// Warnings about requested changes that aren't made.
-    private(set) var warnings: [String] = []
+    private(set) var warnings: [Advice] = []
 
     /// The reason that some work has to wait for the next plan, such as lost machines that must leave etcd first.
     private(set) var deferral: Deferral?
@@ -211,7 +211,7 @@ struct ControlPlaneChanges {
     }
 
     private mutating func refuseReplacingTheOnly(_ entry: MachineEntry, _ selection: RollSelection, differs: Reason?) throws {
-        let hint = "spec.controlPlane.update.strategy: replace creates a temporary second one beside it; three are better"
+        let hint: Advice = "spec.controlPlane.update.strategy: replace creates a temporary second one beside it; three are better"
         guard selection == .machine(entry.name) || differs != nil else {
             warnings.append("\(entry.name) is the only control plane node, and is left as it is: \(hint)")
             return

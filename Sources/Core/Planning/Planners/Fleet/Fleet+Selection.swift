@@ -2,7 +2,7 @@ import ClusterModel
 
 extension Fleet {
     /// Explains where a rolling update of a pool, a role or a machine departs from its selection.
-    func warnings(about selection: RollSelection, input: PlanningInput) -> [String] {
+    func warnings(about selection: RollSelection, input: PlanningInput) -> [Advice] {
         guard selection.group != .all, selection.group != .differing else { return [] }
         let leaving: [Retirement] = controlPlaneChanges.leaving + poolChanges.flatMap(\.leaving)
         let going = Set(leaving.map(\.entry.name))
@@ -12,7 +12,7 @@ extension Fleet {
             return input.state.machines[old] != nil && !going.contains(old)
         }
         let surplus: Set<String> = Set(outside.map(\.name)).subtracting(undone.map(\.name))
-        var warnings: [String] = []
+        var warnings: [Advice] = []
         if !surplus.isEmpty {
             warnings.append(
                 "not selected, but removed as surplus, because a rolling update includes an update: \(Self.list(Array(surplus)))")

@@ -8,7 +8,7 @@ struct Fleet {
     var controlPlaneChanges: ControlPlaneChanges
     var bastions: BastionChanges
     /// The warnings for a rolling update of only some machines.
-    private(set) var selectionWarnings: [String] = []
+    private(set) var selectionWarnings: [Advice] = []
 
     /// Whether any existing machine is deleted or temporarily stopped.
     var disruptsMachines: Bool {
@@ -124,7 +124,7 @@ struct PodRanges {
     }
 
     /// - Parameter remedy: The hint for the error if no range is left.
-    mutating func take(after predecessors: Predecessors = .noMachine, remedy: @autoclosure () -> String? = nil) throws -> IPv4CIDR {
+    mutating func take(after predecessors: Predecessors = .noMachine, remedy: @autoclosure () -> Advice? = nil) throws -> IPv4CIDR {
         let waits = savesFreeRanges && predecessors == .replaced && !released.isEmpty
         guard let share = waits ? released.removeFirst() : free() ?? freed(by: predecessors) else {
             let size = "/\(NetworkSpec.machinePodPrefix)"

@@ -86,12 +86,12 @@ struct MachineAllocator {
     }
 
     /// Returns the hint for an exhausted pod range, which can't be enlarged.
-    private func remedy(_ predecessors: PodRanges.Predecessors) -> String {
+    private func remedy(_ predecessors: PodRanges.Predecessors) -> Advice {
         switch (role, predecessors) {
         case (.worker, .replaced): "delete old machines before creating new ones: spec.pools[\(pool)].update.maxSurge: 0"
         case (.controlPlane, .replaced):
-            waitingPool.map { "set spec.pools[\($0)].instanceType back, run slipway update cluster \(cluster), then change it again" }
-                ?? "free a pod range first: lower spec.pools[].count, then run slipway update cluster \(cluster)"
+            waitingPool.map { "set spec.pools[\($0)].instanceType back, run \(slipway: "update cluster \(cluster)"), then change it again" }
+                ?? "free a pod range first: lower spec.pools[].count, then run \(slipway: "update cluster \(cluster)")"
         default: "old machines keep their pod ranges until the new ones are ready: change spec.pools[].count in several steps"
         }
     }

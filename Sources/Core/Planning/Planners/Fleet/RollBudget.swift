@@ -22,7 +22,7 @@ struct RollBudget: Equatable {
         throw SlipwayError(
             .refused, at: Address(.cluster, cluster), doing: "planning to roll pool '\(pool)'",
             cause: "\(unhealthy) of its machines are not healthy, and no more than \(allowed) may be missing (maxUnavailable)",
-            hint: "fix them first: slipway validate cluster \(cluster); or allow a surge: spec.pools[\(pool)].update.maxSurge")
+            hint: "fix them first: \(slipway: "validate cluster \(cluster)"); or allow a surge: spec.pools[\(pool)].update.maxSurge")
     }
 
     /// Returns whether the n-th rolled machine is removed before or after its replacement is created, in proportion to the budget.

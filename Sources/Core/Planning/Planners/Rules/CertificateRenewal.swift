@@ -23,13 +23,13 @@ public enum CertificateRenewal {
     }
 
     /// Returns the problem and its fix if the authorities aren't valid yet because a clock was ahead. Returns nil once they are valid.
-    public static func start(ofCAs from: Date?, of state: ClusterState, now: Date) -> (cause: String, command: String)? {
+    public static func start(ofCAs from: Date?, of state: ClusterState, now: Date) -> (cause: String, command: Advice)? {
         guard let from, from > now else { return nil }
         return (
             "the cluster has certificate authorities that are not valid before \(from.formatted(.iso8601)): "
                 + "the clock was ahead when they were created, or this machine's is behind",
             state.etcd.isInitialised
-                ? "slipway rotate cluster \(state.name) --authorities --yes" : "slipway update cluster \(state.name) --yes"
+                ? "\(slipway: "rotate cluster \(state.name) --authorities --yes")" : "\(slipway: "update cluster \(state.name) --yes")"
         )
     }
 
@@ -46,12 +46,12 @@ public enum CertificateRenewal {
     }
 
     /// Returns the problem and its fix if the authorities have expired or will soon, and nil otherwise.
-    public static func end(ofCAs until: Date?, of cluster: String, now: Date) -> (cause: String, command: String)? {
+    public static func end(ofCAs until: Date?, of cluster: String, now: Date) -> (cause: String, command: Advice)? {
         guard let until, isNear(until, now) else { return nil }
         let days = days(until, now)
         return (
             "the cluster's certificate authorities \(days < 0 ? "have expired" : "expire in \(days) days"), and all certificates with them",
-            "slipway rotate cluster \(cluster) --authorities --yes"
+            "\(slipway: "rotate cluster \(cluster) --authorities --yes")"
         )
     }
 
@@ -77,13 +77,13 @@ extension Observation {
 
 extension ValidationReport {
     /// Returns a copy that lists the authorities' expiry as a certificate problem.
-    public func with(endOfCAs end: (cause: String, command: String)?) -> ValidationReport {
-        guard let end, let index = conditions.firstIndex(where: { $0.name == "certificates" }) else { return self }
+    public func with(endOfCAs end: (cause: String, command: Advice)?) -> ValidationReport {
+        guard let end, let index = conditions.firstIndex(where: { $0.name == .certificates }) else { return self }
         var report = self
         report.isHealthy = false
         report.conditions[index].passed = false
         report.conditions[index].problems.insert(
-            Problem(address: "\(Address(.secrets, cluster))", cause: end.cause, remedy: "run: \(end.command)"), at: 0)
+            Problem(address: Address(.secrets, cluster), cause: end.cause, remedy: "run: \(end.command)"), at: 0)
         return report
     }
 }

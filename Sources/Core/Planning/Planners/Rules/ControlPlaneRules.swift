@@ -52,8 +52,8 @@ enum ControlPlaneRules {
     }
 
     /// Returns the hint for a permanently lost quorum.
-    static func restoreHint(_ state: ClusterState) -> String {
-        let restore = "slipway restore cluster \(state.name)"
+    static func restoreHint(_ state: ClusterState) -> Advice {
+        let restore: Advice = "\(slipway: "restore cluster \(state.name)")"
         return state.restoring?.isInPlace == false
             ? "a restore is unfinished: \(restore) --yes completes it"
             : "put the data back where it was, and run the same command again; or restore a backup: \(restore)"

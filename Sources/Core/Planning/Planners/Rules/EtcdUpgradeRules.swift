@@ -20,7 +20,9 @@ public enum EtcdUpgradeRules {
         }
         throw SlipwayError(
             .refused, at: Address(.etcd, machine), doing: "changing etcd from \(running) to \(wanted)", cause: problem.cause,
-            hint: "slipway set cluster \(cluster) components.etcd.version=\(problem.pin), then slipway update cluster \(cluster) --yes")
+            hint:
+                "\(slipway: "set cluster \(cluster) components.etcd.version=\(problem.pin)"), then \(slipway: "update cluster \(cluster) --yes")"
+        )
     }
 
     /// Returns the change of etcd's minor release that the state's spec asks of a member which keeps its Kubernetes release, if any.
@@ -47,15 +49,16 @@ public enum EtcdUpgradeRules {
             throw SlipwayError(
                 .refused, at: Address(.etcd, state.name), doing: "changing etcd from \(running) to \(wanted)",
                 cause: "this can't be undone, and no backup can be taken while the control plane is stopped",
-                hint: "start it with its current versions: slipway start cluster \(state.name) --yes; then run the same command again")
+                hint: "start it with its current versions: \(slipway: "start cluster \(state.name) --yes"); then run the same command again"
+            )
         }
     }
 
-    static func warnings(_ input: PlanningInput) throws -> [String] {
+    static func warnings(_ input: PlanningInput) throws -> [Advice] {
         var state = input.state
         state.desired = input.desired
         guard let upgrade = try minorUpgrade(of: state, seen: input.observation) else { return [] }
-        let outage = state.machines.controlPlane.count == 1 ? ["the API does not answer while the only etcd member restarts"] : []
+        let outage: [Advice] = state.machines.controlPlane.count == 1 ? ["the API does not answer while the only etcd member restarts"] : []
         return ["etcd goes from \(upgrade.from) to \(upgrade.to), which can't be undone: a backup is taken first"] + outage
     }
 

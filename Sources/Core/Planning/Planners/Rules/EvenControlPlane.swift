@@ -19,7 +19,7 @@ public enum EvenControlPlane {
     }
 
     /// Returns the risk of running with the spec's number of hosts, and its remedy. Nil if the number is odd.
-    static func risk(of cluster: Cluster) -> (cause: String, remedy: String)? {
+    static func risk(of cluster: Cluster) -> (cause: String, remedy: Advice)? {
         guard let count = count(in: cluster.spec) else { return nil }
         let effect = count == 2 ? "the API is down whenever either is" : "it survives no more failures than with \(count - 1)"
         return (
@@ -29,16 +29,16 @@ public enum EvenControlPlane {
     }
 
     /// Returns the warnings for a plan with these steps.
-    static func warnings(for steps: [Step], _ input: PlanningInput) -> [String] {
+    static func warnings(for steps: [Step], _ input: PlanningInput) -> [Advice] {
         guard let risk = risk(of: input.desired) else { return [] }
         let restarts: Set<Action.Name> = [.installContent, .handOverEtcd, .rebootMachine]
         let mayStopEtcd = steps.contains { step in
             restarts.contains(step.action.name) && input.state.machines[step.machineName]?.role == .controlPlane
                 && input.observation.hosts[step.machineName]?.facts?.services[.etcd] == "active"
         }
-        let outage =
+        let outage: Advice =
             "if etcd restarts or its host reboots, the API does not answer until it is back; "
-            + "in case it never is, take a backup first: slipway backup cluster \(input.state.name)"
+            + "in case it never is, take a backup first: \(slipway: "backup cluster \(input.state.name)")"
         return ["\(risk.cause); when you can, \(risk.remedy)"] + (mayStopEtcd && count(in: input.desired.spec) == 2 ? [outage] : [])
     }
 }

@@ -3,9 +3,9 @@ import Foundation
 
 /// Plan warnings about a Kubernetes release that is untested or out of support.
 enum ReleaseWarnings {
-    static func all(for version: KubernetesVersion, isCreate: Bool, now: Date) -> [String] {
+    static func all(for version: KubernetesVersion, isCreate: Bool, now: Date) -> [Advice] {
         let title = "Kubernetes \(version.major).\(version.minor)"
-        var warnings: [String] = []
+        var warnings: [Advice] = []
         switch SupportedVersions.status(of: version) {
         case .checked: warnings.append("\(title) was checked against its sources, but Slipway has never booted it")
         case .unknown:
@@ -13,9 +13,9 @@ enum ReleaseWarnings {
         case .tested, nil: break
         }
         if isCreate, let release = SupportedVersions.release(of: version), !release.getsFixes(on: now) {
-            let advice =
+            let advice: Advice =
                 if SupportedVersions.tested.contains(where: { $0.getsFixes(on: now) }) {
-                    "for supported releases, run slipway get versions"
+                    "for supported releases, run \(slipway: "get versions")"
                 } else if SupportedVersions.newestKnown.getsFixes(on: now) {
                     "for a newer one, use --kubernetes-version \(SupportedVersions.newestKnown.version)"
                 } else {

@@ -14,7 +14,7 @@ enum UpgradeRules {
         for (_, entry) in state.machines where entry.isNode && entry.providerID != nil {
             if let version = entry.version ?? specVersion, version != wanted { differing.append((entry, version)) }
         }
-        func refuse(_ cause: String, _ hint: String) -> SlipwayError {
+        func refuse(_ cause: String, _ hint: Advice) -> SlipwayError {
             SlipwayError(.refused, at: Address(.cluster, state.name), doing: "planning", cause: cause, hint: hint)
         }
         if let (machine, newest) = differing.max(by: { $0.1 < $1.1 }), newest > wanted {
@@ -28,8 +28,8 @@ enum UpgradeRules {
             throw refuse(
                 "spec.kubernetesVersion is \(wanted), and \(machine.name) has \(version): minor releases cannot be skipped",
                 SupportedVersions.canUpgrade(from: version, to: wanted)
-                    ? "upgrade one at a time: slipway upgrade cluster \(state.name)"
-                    : "slipway set cluster \(state.name) kubernetesVersion=\(version) reverts it; "
+                    ? "upgrade one at a time: \(slipway: "upgrade cluster \(state.name)")"
+                    : "\(slipway: "set cluster \(state.name) kubernetesVersion=\(version)") reverts it; "
                         + "for \(wanted) create a new cluster and move your workloads"
             )
         }
@@ -51,6 +51,6 @@ enum UpgradeRules {
             cause:
                 "the machine still has Kubernetes \(input.state.machines[behind]?.version.map { "\($0)" } ?? ""): "
                 + "no worker may be ahead of the control plane",
-            hint: "roll the control plane first: slipway rolling-update cluster \(input.state.name) --yes")
+            hint: "roll the control plane first: \(slipway: "rolling-update cluster \(input.state.name) --yes", isPreparation: true)")
     }
 }

@@ -99,7 +99,7 @@ import Testing
         try await Self.made.copy { harness in
             try await harness.update(Self.spec([Self.webhook]))
             harness.simulator.network(try await harness.uid) { $0.objects.merge(objects) { $1 } }
-            let warnings = try await ValidateCluster(harness.context)("demo").warnings.filter { $0.name == "pod-role" }
+            let warnings = try await ValidateCluster(harness.context)("demo").warnings.filter { $0.name == .podRole }
             #expect(warnings.map(\.cause) == ["these pods were created without the IAM role that their service account names: shop/missed"])
         }
     }

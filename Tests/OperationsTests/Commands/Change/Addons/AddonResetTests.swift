@@ -25,7 +25,7 @@ import Testing
     }
 
     private func warnings(_ harness: Harness) async throws -> [ValidationReport.Warning] {
-        try await ValidateCluster(harness.context)("demo").warnings.filter { $0.name == "edited" }
+        try await ValidateCluster(harness.context)("demo").warnings.filter { $0.name == .edited }
     }
 
     private func emptyRole(_ harness: Harness) async throws { try await edit("ClusterRole/system:coredns", ["rules": []], harness) }
@@ -84,7 +84,7 @@ import Testing
             try await changeSelector(harness)
             harness.simulator.network(try await harness.uid) { $0.objects["ClusterRole/system:coredns"] = nil }
             let roots = try await ValidateCluster(harness.context)("demo").rootProblems
-            #expect(roots.map(\.remedy) == ["run: slipway update cluster demo --yes"])
+            #expect(roots.map(\.remedy.text) == ["run: slipway update cluster demo --yes"])
         }
     }
 

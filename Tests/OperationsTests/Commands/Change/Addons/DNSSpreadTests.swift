@@ -36,7 +36,7 @@ import Testing
     }
 
     private func warnings(_ harness: Harness) async throws -> [String] {
-        try await ValidateCluster(harness.context)("demo").warnings.filter { $0.name == "dns-spread" }.map(\.cause)
+        try await ValidateCluster(harness.context)("demo").warnings.filter { $0.name == .dnsSpread }.map(\.cause)
     }
 
     @Test func updateSpreadsPodsThatValidateWarnsAbout() async throws {

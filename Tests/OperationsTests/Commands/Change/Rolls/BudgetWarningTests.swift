@@ -11,7 +11,7 @@ import Testing
     private static let created = CreatedCluster(Fixtures.cluster(workers: 2))
 
     private func remedies(_ harness: Harness) async throws -> [String] {
-        try await ValidateCluster(harness.context)("demo").warnings.filter { $0.name == "budget" }.map(\.remedy)
+        try await ValidateCluster(harness.context)("demo").warnings.filter { $0.name == .budget }.map(\.remedy.text)
     }
 
     @Test func unreadyNodeCausesNoBudgetWarning() async throws {

@@ -114,7 +114,7 @@ import Testing
                 if isStranded { network.boundVolumes?[0].nodes = [] }
             }
             let report = try await ValidateCluster(harness.context)("demo")
-            let warnings: [String] = report.warnings.filter { $0.name == "stranded-volume" }.map { "\($0.cause): \($0.remedy)" }
+            let warnings: [String] = report.warnings.filter { $0.name == .strandedVolume }.map { "\($0.cause): \($0.remedy.text)" }
             #expect(warnings.count == (isStranded ? 1 : 0))
             #expect(warnings.allSatisfy { $0.contains("claim default/12") && $0.contains("list its host in the spec again") })
         }

@@ -122,7 +122,7 @@ import Testing
                 machine.record.isSilent = true
             }
             let plans = try await reconcile(harness)
-            let warnings: [String] = plans.flatMap(\.warnings)
+            let warnings: [String] = plans.flatMap(\.warnings).map(\.text)
             #expect(plans.map(\.steps.count) == [0])
             #expect(warnings.contains { $0.hasPrefix("\(Harness.worker) does not answer") })
         }

@@ -66,7 +66,7 @@ import Testing
             let options = RollCluster.Options(selection: .all)
             let last = try await RollCluster(harness.context)("demo", spec: cluster, options: options, yes: true) { _ in }.plan
             #expect(last.newMachines.map(\.zone) == ["local-b"])
-            #expect(!last.warnings.joined().contains("is the only control plane node"))
+            #expect(!last.warnings.joined(separator: "").contains("is the only control plane node"))
         }
     }
 

@@ -67,7 +67,7 @@ import Testing
         try await Self.cluster.copy { harness in
             deleteKubeletUnit(on: Self.first, in: harness)
             let report = try await ValidateCluster(harness.context)("demo")
-            let traffic = report.conditions.first { $0.name == "traffic" }
+            let traffic = report.conditions.first { $0.name == .traffic }
             #expect(traffic?.summary == "2 of 3 nodes reachable; not checked: \(Self.first)")
             #expect(traffic?.passed == true)
             #expect(!report.isHealthy)

@@ -23,7 +23,7 @@ import Testing
             let command = "slipway rolling-update cluster demo \(options) --yes"
             let first = try #require(report.rootProblems.first)
             #expect(first.remedy.hasPrefix("finish the rolling update first: \(command);"), "\(report)")
-            let warnings = report.warnings.filter { $0.name == "unfinished" }.map(\.remedy)
+            let warnings = report.warnings.filter { $0.name == .unfinished }.map(\.remedy.text)
             #expect(warnings == ["finish it: \(command)"])
 
             _ = try await RollCluster(later.context)("demo", options: .init(selection: selection), yes: true) { _ in }
@@ -31,7 +31,7 @@ import Testing
             #expect(try await later.validate() == [:])
             // A later problem has nothing to do with the roll.
             later.simulator.network(try await later.uid) { $0.routes = [:] }
-            let remedy = try await ValidateCluster(later.context)("demo").conditions.first { $0.name == "routes" }?.problems.first?.remedy
+            let remedy = try await ValidateCluster(later.context)("demo").conditions.first { $0.name == .routes }?.problems.first?.remedy
             #expect(remedy == "run: slipway update cluster demo --yes")
         }
     }

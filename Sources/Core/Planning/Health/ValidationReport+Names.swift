@@ -1,0 +1,24 @@
+/// The names of conditions and warnings. Scripts rely on their raw values.
+extension ValidationReport.Condition {
+    public enum Name: String, Codable, Sendable, CustomStringConvertible {
+        case store, network, machines, logins, services, etcd, content, certificates, api, nodes, routes, addons
+        case systemPods = "system-pods"
+        case controllers, extensions, traffic, capacity, clocks, checks, deep, applications, keeper, autoscaler, warnings
+
+        public var description: String { rawValue }
+    }
+}
+
+extension ValidationReport.Warning {
+    public enum Name: String, Codable, Sendable, CustomStringConvertible {
+        case running, unfinished, reboot, budget, pending, edited, admission, backup, release, clock
+        case pendingRoll = "pending-roll"
+        case strandedVolume = "stranded-volume"
+        case podRole = "pod-role"
+        case dnsSpread = "dns-spread"
+        case evenControlPlane = "even-control-plane"
+        case singleZone = "single-zone"
+
+        public var description: String { rawValue }
+    }
+}
