@@ -47,7 +47,7 @@ extension Step {
         case terminates
     }
 
-    /// What the step does to the pods of its machine. The switch has no default, so a new action has to state that.
+    /// The step's effect on the pods of its machine. The switch has no default, so every new action has to declare one.
     public var podEffect: PodEffect {
         switch action.name {
         case .cordonNode: .announcesDrain

@@ -1,6 +1,6 @@
 public import ClusterModel
 
-/// What one observation shows of one machine. The facts are separate, because a machine can be fit for one purpose and down for
+/// The condition of a machine in one observation. The facts are separate, because a machine can be fit for one purpose and down for
 /// another. Each question below is named for the decision that it serves.
 public struct MachineCondition: Sendable, Equatable {
     public enum Power: Sendable {

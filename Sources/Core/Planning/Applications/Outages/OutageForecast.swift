@@ -16,7 +16,7 @@ public struct OutageForecast {
     private let leavesNoWorker: Bool
     /// The applications that also have a pod on a node that is down. The guard keeps their last ready pod until another one is ready.
     private let degraded: Set<Application>
-    /// Those of their pods whose node the plan neither deletes nor brings back.
+    /// Each degraded application's pods on nodes that are down, and that the plan neither deletes nor brings back.
     private let lost: [Application: [PodObservation]]
     private let exempt: Set<Application>
     private let pinned: Set<Application>
