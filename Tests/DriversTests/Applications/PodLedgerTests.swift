@@ -21,6 +21,17 @@ import Testing
         ledger.reserve([evicted], status(evicted, staying, pod("web-3", on: "broken", isReady: false)), on: "a")
         let later = status(staying, pod("web-4", on: "b"), pod("web-5", on: "b", isReady: false))
         #expect(ledger.shortfall(later, on: "a") == nil)
-        #expect(ledger.startingReplacement(later, on: "a")?.name == "web-5")
+        #expect(ledger.startingReplacement(later, on: "a", existing: [])?.name == "web-5")
+    }
+
+    @Test func replacementOfAnotherDrainDoesNotStandInForItsOwn() {
+        var ledger = PodLedger(stoppedNodes: [], nodesWithoutKubelet: [], pods: [])
+        let (own, staying, other) = (pod("web-1", on: "a"), pod("web-2", on: "b"), pod("web-3", on: "c"))
+        ledger.reserve([other], status(own, staying, other), on: "c")
+        ledger.reserve([own], status(own, staying, other), on: "a")
+        let later = status(staying, pod("web-4", on: "b"), pod("web-5", on: "b", isReady: false))
+        #expect(ledger.shortfall(later, on: "a") == nil)
+        #expect(ledger.startingReplacement(later, on: "a", existing: ["web-2", "web-4", "web-5"])?.name == "web-5")
+        #expect(ledger.startingReplacement(later, on: "a", existing: ["web-2", "web-4"]) == nil, "a later drain doesn't hold it up")
     }
 }

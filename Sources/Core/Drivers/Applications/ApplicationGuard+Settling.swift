@@ -63,10 +63,15 @@ extension ApplicationGuard {
     {
         let node = wait.node
         let left = Mutex(applications)
+        let firstSeen = Mutex<Set<String>?>(nil)
         let start = wait.context.run.now()
         try await wait.until("waiting for the node's pods to be ready again") {
             let open = left.withLock { $0 }
             let statuses = try await read(Dictionary(uniqueKeysWithValues: open.map { ($0, 0) }), wait)
+            let existing = firstSeen.withLock { uids in
+                uids = uids ?? Set(statuses.flatMap { $0.pods ?? [] }.map(\.uid))
+                return uids ?? []
+            }
             // In an application where only some pods are ever ready, a replacement may never be.
             let awaitsReplacements = wait.context.run.now().timeIntervalSince(start) < NewestPod.startTimeout
             let found: ApplicationWait.Obstacle? = change { state in
@@ -80,7 +85,7 @@ extension ApplicationGuard {
                             obstacles.append(
                                 .pods(status, problem, isProgressing: false, controller: state.ledger.controller(of: application)))
                         }
-                    } else if awaitsReplacements, let pod = state.ledger.startingReplacement(status, on: node) {
+                    } else if awaitsReplacements, let pod = state.ledger.startingReplacement(status, on: node, existing: existing) {
                         obstacles.append(.delay("\(pod.title) is starting"))
                     } else {
                         continue

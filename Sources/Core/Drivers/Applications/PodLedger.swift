@@ -86,16 +86,21 @@ struct PodLedger: Sendable {
         return ready < least ? (ready, least) : nil
     }
 
-    /// Returns a replacement that is still starting. A pod that wasn't ready before hides it from `shortfall` if it has become ready, or
-    /// if the drain of another node has replaced it with one that has.
-    func startingReplacement(_ status: ApplicationStatus, on node: String) -> PodObservation? {
-        guard let account = accounts[status.application], let pods = status.pods, let ready = available(status, to: node),
-            ready.count + account.pods(besides: node).count < wanted(status)
-        else { return nil }
+    /// Returns a replacement that is still starting, but that `shortfall` misses because another pod has become ready: one that wasn't
+    /// ready before, or the replacement for a pod of another node.
+    /// - Parameter existing: the UIDs of the pods that existed when the node's own had ended. Later ones replace those of other nodes.
+    func startingReplacement(_ status: ApplicationStatus, on node: String, existing: Set<String>) -> PodObservation? {
+        guard let account = accounts[status.application], let pods = status.pods, let ready = available(status, to: node) else {
+            return nil
+        }
+        let starting = pods.filter { !$0.isReady && !$0.isEnding && !$0.isUnschedulable && account.unready[$0.uid] == nil }
+        let reservedElsewhere = account.pods(besides: node).count
+        if reservedElsewhere > 0, let pod = starting.first(where: { existing.contains($0.uid) }) { return pod }
+        guard ready.count + reservedElsewhere < wanted(status) else { return nil }
         let remaining = Set(pods.filter { !$0.isEnding }.map(\.uid))
         let mayBeHidden =
             ready.contains { account.unready[$0.uid] != nil } || account.unready.contains { $1 != node && !remaining.contains($0) }
-        return mayBeHidden ? pods.first { !$0.isReady && !$0.isEnding && !$0.isUnschedulable && account.unready[$0.uid] == nil } : nil
+        return mayBeHidden ? starting.first : nil
     }
 
     /// Does nothing for a node without kubelet. No other node counts its pods, and no step may wait for them to come back: that can take
