@@ -100,7 +100,7 @@ let package = Package(
             "Operations", in: .core,
             [
                 "Engine", "Drivers", "Planning", "PlanAudit", "PKI", "StateStore", "SpecFormat", "Bootstrap", "Addons",
-                "Redaction", "HostFiles", "ClusterModel", crypto, cryptoExtras, "CZlib",
+                "Redaction", "HostFiles", "ClusterModel", crypto, cryptoExtras,
             ]),
         target("Redaction", in: .core, ["Addons", "ClusterModel", yams]),
         target("Engine", in: .core, ["ClusterModel"]),
@@ -135,7 +135,7 @@ let package = Package(
         target("SpecFormat", in: .core, ["Addons", "ClusterModel", yams]),
         target("Addons", in: .node, ["ClusterModel", yams]),
         // Files, locks and archives on this host.
-        target("HostFiles", in: .io, ["ClusterModel"]),
+        target("HostFiles", in: .io, ["ClusterModel", "CZlib"]),
         target("ClusterModel", in: .core, []),
         .target(
             name: "Templates", path: "templates", exclude: ["host", "local", "node"], swiftSettings: swiftSettings,
@@ -181,8 +181,8 @@ let package = Package(
         tests(
             "Operations",
             [
-                "Addons", "AWSCloud", "Bootstrap", "Drivers", "Engine", "PKI", "Planning", "Rehearsal", "SimulatedCloud", "StateStore",
-                crypto, cryptoExtras, subprocess,
+                "Addons", "AWSCloud", "Bootstrap", "Drivers", "Engine", "HostFiles", "PKI", "Planning", "Rehearsal", "SimulatedCloud",
+                "StateStore", crypto, cryptoExtras, subprocess,
             ],
             exclude: ["Fixtures", "instance.py"]),
         tests(

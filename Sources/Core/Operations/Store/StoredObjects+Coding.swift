@@ -1,5 +1,6 @@
 import ClusterModel
 import Foundation
+import HostFiles
 
 /// The stored form is JSON, compressed with gzip.
 extension StoredObjects {

@@ -2,6 +2,7 @@ import ClusterModel
 import Crypto
 import CryptoExtras
 import Foundation
+import HostFiles
 import PKI
 import SimulatedCloud
 import StateStore

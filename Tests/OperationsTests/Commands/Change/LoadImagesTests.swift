@@ -1,6 +1,7 @@
 import ClusterModel
 import Crypto
 import Foundation
+import HostFiles
 import StateStore
 import TestSupport
 import Testing

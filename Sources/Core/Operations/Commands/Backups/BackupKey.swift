@@ -2,6 +2,7 @@ import ClusterModel
 import Crypto
 import CryptoExtras
 import Foundation
+import HostFiles
 import PKI
 
 /// Encrypts a cluster's backups with keys derived from those that encrypt Secrets in etcd. New backups use the first key.

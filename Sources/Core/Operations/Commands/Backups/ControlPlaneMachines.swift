@@ -2,6 +2,7 @@ import Bootstrap
 import ClusterModel
 import Crypto
 import Drivers
+import HostFiles
 import PKI
 import StateStore
 

@@ -1,5 +1,6 @@
 import ClusterModel
 import Foundation
+import HostFiles
 import PKI
 import StateStore
 

@@ -1,6 +1,7 @@
 import ClusterModel
 import Crypto
 import Foundation
+import HostFiles
 import StateStore
 
 /// The image archives in a cluster's store. Each has a folder named after its digest, with numbered parts. The last part is empty, which

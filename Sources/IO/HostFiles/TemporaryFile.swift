@@ -1,23 +1,22 @@
 import ClusterModel
 import Glibc
-import HostFiles
 
 /// An unlinked temporary file whose errors tell the user how to make room.
-final class TemporaryFile: Sendable {
+package final class TemporaryFile: Sendable {
     private let descriptor: Descriptor
 
     /// A path that is valid while this process has the file open.
-    var path: String { descriptor.openPath }
+    package var path: String { descriptor.openPath }
 
-    init() throws { descriptor = try Self.explaining("creating") { try Descriptor.temporary() } }
+    package init() throws { descriptor = try Self.explaining("creating") { try Descriptor.temporary() } }
 
-    func append(_ bytes: [UInt8]) throws { try Self.explaining("writing") { try descriptor.write(bytes) } }
+    package func append(_ bytes: [UInt8]) throws { try Self.explaining("writing") { try descriptor.write(bytes) } }
 
     /// The size in bytes. Leaves the file offset at the end, where `append` writes.
-    var size: Int { Int(lseek(descriptor.number, 0, SEEK_END)) }
+    package var size: Int { Int(lseek(descriptor.number, 0, SEEK_END)) }
 
     /// Reads `count` bytes from `offset`, or fewer at the end of the file.
-    func read(from offset: Int, count: Int) throws -> [UInt8] {
+    package func read(from offset: Int, count: Int) throws -> [UInt8] {
         var bytes = [UInt8](repeating: 0, count: count)
         var done = 0
         while done < count {
