@@ -42,7 +42,8 @@ import Testing
         let driver = ClusterDriver(
             api: APIConnection(secretsCache: secretsCache, run: clock.context, connect: { _ in access }),
             machines: MachineLogin(hosts: FakeHosts(log: harness.log), secretsCache: secretsCache),
-            cloud: FakeCloud(log: harness.log) { $0.targets = { _ in targets(clock.now.timeIntervalSince(start)) } }, problems: { _ in [] },
+            cloud: FakeCloud(log: harness.log) { $0.targets = { _ in targets(clock.now.timeIntervalSince(start)) } }, applications: nil,
+            kubelets: nil, problems: { _ in [] },
             blockers: { _, _ in [] })
         _ = try await driver.perform(Sample.step(.node, Sample.worker, .cluster(action)), in: harness.context)
         return (clock.now.timeIntervalSince(start), patches.withLock { $0 }, evicted.withLock { $0 ?? 0 })

@@ -50,7 +50,8 @@ import Testing
         }
         return ClusterDriver(
             api: APIConnection(secretsCache: secretsCache, run: harness.clock.context, connect: { _ in access }),
-            machines: MachineLogin(hosts: FakeHosts(log: harness.log), secretsCache: secretsCache), problems: { _ in [] },
+            machines: MachineLogin(hosts: FakeHosts(log: harness.log), secretsCache: secretsCache), applications: nil, kubelets: nil,
+            problems: { _ in [] },
             blockers: { _, _ in [] })
     }
 

@@ -17,11 +17,11 @@ public struct ClusterDriver: Driver {
     let cordons = WorkQueue()
     let watch = NodeWatch()
     /// The guard for applications, or nil if the user has waived it.
-    package var applications: ApplicationGuard?
+    let applications: ApplicationGuard?
     package var evictionOrder = EvictionOrder()
     package var absent = AbsentMachines()
     /// The check for stopped kubelets, or nil if the run has no observation to compare them with.
-    package var kubelets: KubeletCheck?
+    let kubelets: KubeletCheck?
     /// The user's options, for the evictions that a taint needs.
     package var overrides = DrainOverrides()
     /// The cloud's API token, for the add-ons that need it.
@@ -42,8 +42,9 @@ public struct ClusterDriver: Driver {
     /// deleted.
     private static let registration: Duration = .seconds(20)
 
-    public init(
+    package init(
         api: APIConnection, machines: MachineLogin, images: ImageImport? = nil, cloud: (any Cloud)? = nil, runID: String = "run",
+        applications: ApplicationGuard?, kubelets: KubeletCheck?,
         problems: @escaping @Sendable (_ machine: String) async throws -> [String], blockers: @escaping DrainCheck
     ) {
         self.api = api
@@ -51,6 +52,8 @@ public struct ClusterDriver: Driver {
         self.images = images
         self.cloud = cloud
         self.runID = runID
+        self.applications = applications
+        self.kubelets = kubelets
         self.problems = problems
         self.blockers = blockers
     }

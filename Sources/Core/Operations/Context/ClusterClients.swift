@@ -76,14 +76,13 @@ package struct ClusterClients: Sendable {
         machines.cloudToken = infrastructure.cloudToken
         machines.absent = AbsentMachines(for: plan, seen: seen)
         var cluster = ClusterDriver(
-            api: api, machines: login, images: machines.images, cloud: cloud, runID: runID, problems: guards.problems,
-            blockers: guards.blockers)
-        (cluster.applications, cluster.overrides) = (guards.applications, guards.drain)
+            api: api, machines: login, images: machines.images, cloud: cloud, runID: runID, applications: guards.applications,
+            kubelets: seen.map { KubeletCheck(login: login, seen: $0) }, problems: guards.problems, blockers: guards.blockers)
+        cluster.overrides = guards.drain
         cluster.loadingObjects = { [objects] in try await objects.loading(into: $0) }
         cluster.cloudToken = infrastructure.cloudToken
         cluster.absent = machines.absent
         cluster.evictionOrder = EvictionOrder(for: plan, seen: seen)
-        cluster.kubelets = seen.map { KubeletCheck(login: login, seen: $0) }
         let drivers: [Action.Kind: any Driver] = [
             .cloud: CloudDriver(
                 cloud: cloud, secretsCache: secretsCache, assets: assets, store: store, storeID: storeID, machines: plan.newMachines),

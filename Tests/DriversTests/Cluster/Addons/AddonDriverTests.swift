@@ -24,7 +24,8 @@ import Testing
         let access = store.access
         let driver = ClusterDriver(
             api: APIConnection(secretsCache: secretsCache, run: harness.clock.context, connect: { _ in access }),
-            machines: MachineLogin(hosts: FakeHosts(log: harness.log), secretsCache: secretsCache), problems: { _ in [] },
+            machines: MachineLogin(hosts: FakeHosts(log: harness.log), secretsCache: secretsCache), applications: nil, kubelets: nil,
+            problems: { _ in [] },
             blockers: { _, _ in [] })
         let applied = loading == nil ? entries : [(name: Addon.imagesName, text: "")]
         let actions =

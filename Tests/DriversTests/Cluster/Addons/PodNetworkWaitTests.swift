@@ -54,7 +54,8 @@ import Testing
         }
         let driver = ClusterDriver(
             api: APIConnection(secretsCache: secretsCache, run: run, connect: { _ in access }),
-            machines: MachineLogin(hosts: FakeHosts(log: harness.log), secretsCache: secretsCache), problems: { _ in [] },
+            machines: MachineLogin(hosts: FakeHosts(log: harness.log), secretsCache: secretsCache), applications: nil, kubelets: nil,
+            problems: { _ in [] },
             blockers: { _, _ in [] })
         try await driver.waitUntilServing(object, state: state, cluster: access, context: harness.context)
     }
