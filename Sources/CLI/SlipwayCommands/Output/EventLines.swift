@@ -38,7 +38,7 @@ struct EventLines: Sendable {
             return "\(page.styled(elapsed(seconds ?? event.elapsed), .dim))  \(page.styled(label, style))\(padding)  \(text)"
         }
         // The step that found the plan stale has a line. The rest would read as a failure, although a new plan usually follows.
-        if event.isOfStalePlan, event.kind != .stepFailed { return nil }
+        if event.isOfStalePlan == true, event.kind != .stepFailed { return nil }
         switch event.kind {
         case .runStarted: return nil
         case .runFinished:
@@ -55,7 +55,7 @@ struct EventLines: Sendable {
             let remaining = event.remaining ?? 0
             let left = ends && remaining >= 1 ? page.styled(", about \(duration(remaining.rounded())) left", .dim) : ""
             return line("ok", .green, "\(what) (\(note))\(count)\(left)")
-        case .stepFailed where event.isOfStalePlan: return line("stale", .yellow, "\(what) needs a new plan: \(message)")
+        case .stepFailed where event.isOfStalePlan == true: return line("stale", .yellow, "\(what) needs a new plan: \(message)")
         case .stepFailed: return line("failed", .red, "\(what): \(message)")
         case .stepSkipped: return line("skip", .yellow, "\(what): \(message)")
         case .interrupted:

@@ -119,7 +119,7 @@ struct LiveView: Sendable {
             step.ended = event.elapsed
             done += 1
         case .stepFailed:
-            step.stage = event.isOfStalePlan ? .skipped : .failed
+            step.stage = event.isOfStalePlan == true ? .skipped : .failed
             step.ended = event.elapsed
             step.message = event.message
         case .stepSkipped: step.stage = .skipped

@@ -32,14 +32,10 @@ public struct RunEvent: Codable, Sendable, Equatable {
     public var remaining: Double?
     /// The number of cloud API calls by operation. Set for `runFinished` if the cloud has an API.
     public var calls: [String: Int]?
-    /// Whether the event reports a failure only because the cluster has changed since it was planned. It isn't encoded.
-    public var isOfStalePlan = false
+    /// Whether the event reports a failure only because the cluster has changed since it was planned.
+    @Transient public var isOfStalePlan: Bool?
     /// The message of a `message` event, with its commands.
     @Transient public var advice: Advice?
-
-    private enum CodingKeys: String, CodingKey {
-        case time, elapsed, kind, address, action, duration, outcome, message, done, total, remaining, calls
-    }
 
     public init(
         time: Date, elapsed: Double, kind: Kind, address: Address? = nil, action: Action.Name? = nil, duration: Double? = nil,

@@ -33,10 +33,11 @@ public struct HealthWarnings: Sendable {
     }
 
     public var all: [ValidationReport.Warning] {
-        [
-            unfinished, pendingRolls, reboots, budgets, pendingObjects, strandedVolumes, podRoles, edits, dnsSpread, podPolicy, backups,
-            evenControlPlane, zones, release, ownClock,
-        ].flatMap(\.self)
+        let groups: [[Warning?]] = [
+            unfinished, pendingRolls, [reboots], budgets, pendingObjects, strandedVolumes, [podRoles], edits,
+            [dnsSpread, podPolicy, backups, evenControlPlane, zones, release, ownClock],
+        ]
+        return groups.joined().compactMap(\.self)
     }
 
     private func warning(_ name: Warning.Name, _ cause: String, _ remedy: Advice) -> Warning {
@@ -47,17 +48,15 @@ public struct HealthWarnings: Sendable {
         history.unfinished.compactMap(\.warning).map { warning(.unfinished, $0.cause, $0.remedy) }
     }
 
-    private var reboots: [Warning] {
+    private var reboots: Warning? {
         let names = observation.hosts.filter { $0.value.facts?.needsReboot == true }.keys.sorted()
-        guard !names.isEmpty else { return [] }
+        guard !names.isEmpty else { return nil }
         let listed = TerminalText.listed(names, atMost: 3)
-        return [
-            warning(
-                .reboot, "\(listed) \(names.count == 1 ? "needs" : "need") a reboot to finish an update",
-                !state.desired.spec.cloud.provider.traits.canPatchMachines
-                    ? "restart the cluster: \(slipway: "stop cluster \(state.name) --yes"); then: \(slipway: "start cluster \(state.name) --yes")"
-                    : "preview it: \(slipway: "patch cluster \(state.name)")")
-        ]
+        return warning(
+            .reboot, "\(listed) \(names.count == 1 ? "needs" : "need") a reboot to finish an update",
+            !state.desired.spec.cloud.provider.traits.canPatchMachines
+                ? "restart the cluster: \(slipway: "stop cluster \(state.name) --yes"); then: \(slipway: "start cluster \(state.name) --yes")"
+                : "preview it: \(slipway: "patch cluster \(state.name)")")
     }
 
     private var pendingRolls: [Warning] {
@@ -130,16 +129,14 @@ public struct HealthWarnings: Sendable {
         }
     }
 
-    private var podRoles: [Warning] {
-        guard let names = probes.api?.podsWithoutRole, let first = names.first else { return [] }
+    private var podRoles: Warning? {
+        guard let names = probes.api?.podsWithoutRole, let first = names.first else { return nil }
         let listed = TerminalText.listed(names, atMost: 5)
         let pod = first.split(separator: "/").map(String.init)
-        return [
-            warning(
-                .podRole, "these pods were created without the IAM role that their service account names: \(listed)",
-                "only new pods get a role, so restart their workloads; to see a pod's workload: "
-                    + "\(state.kubectl) describe pod --namespace \(pod.shellWords)")
-        ]
+        return warning(
+            .podRole, "these pods were created without the IAM role that their service account names: \(listed)",
+            "only new pods get a role, so restart their workloads; to see a pod's workload: "
+                + "\(state.kubectl) describe pod --namespace \(pod.shellWords)")
     }
 
     private var edits: [Warning] {
@@ -152,89 +149,74 @@ public struct HealthWarnings: Sendable {
         }
     }
 
-    private var dnsSpread: [Warning] {
-        guard let placement = observation.cluster.dnsPlacement, placement.canSpread, let node = placement.sharedNode else { return [] }
-        return [
-            warning(
-                .dnsSpread, "all DNS pods run on \(node), so losing it would interrupt DNS",
-                "move one to another node: \(slipway: "update cluster \(state.name) --yes")")
-        ]
+    private var dnsSpread: Warning? {
+        guard let placement = observation.cluster.dnsPlacement, placement.canSpread, let node = placement.sharedNode else { return nil }
+        return warning(
+            .dnsSpread, "all DNS pods run on \(node), so losing it would interrupt DNS",
+            "move one to another node: \(slipway: "update cluster \(state.name) --yes")")
     }
 
-    private var podPolicy: [Warning] {
-        guard let refusal = probes.api?.podRefusal, !ProbeRules.isOutage(refusal), refusal.contains("denied") else { return [] }
-        return [
-            warning(
-                .admission, "a policy refused a test pod in the namespace default: \(refusal)",
-                "if your own pods are refused too, check: \(state.kubectl) get \(ProbeRules.policyKinds(behind: refusal))")
-        ]
+    private var podPolicy: Warning? {
+        guard let refusal = probes.api?.podRefusal, !ProbeRules.isOutage(refusal), refusal.contains("denied") else { return nil }
+        return warning(
+            .admission, "a policy refused a test pod in the namespace default: \(refusal)",
+            "if your own pods are refused too, check: \(state.kubectl) get \(ProbeRules.policyKinds(behind: refusal))")
     }
 
     private static let backupMaximumDays = 7
 
-    private var backups: [Warning] {
+    private var backups: Warning? {
         if let backups = desired.spec.backups, let endpoint = backups.endpoint, backups.storedLogin == nil {
-            return [
-                warning(
-                    .backup, "no snapshot can reach \(endpoint), because there is no access key for it",
-                    "store one: \(slipway: "login backups \(state.name) --access-key-id ID --yes")")
-            ]
+            return warning(
+                .backup, "no snapshot can reach \(endpoint), because there is no access key for it",
+                "store one: \(slipway: "login backups \(state.name) --access-key-id ID --yes")")
         }
         // The marker also exists during an upload. One that stays for long fails the condition `etcd`.
         if let store = desired.spec.backups?.store,
             let machine = observation.hosts.filter({ $0.value.facts?.unsentBackupAge ?? Seconds(0) > Seconds(60) }).keys.min()
         {
-            return [
-                warning(
-                    .backup, "the last snapshot of \(machine) hasn't reached \(store)",
-                    "see why: \(slipway: "ssh \(state.name) \(machine) -- journalctl -u slipway-etcd-backup -n 20")")
-            ]
+            return warning(
+                .backup, "the last snapshot of \(machine) hasn't reached \(store)",
+                "see why: \(slipway: "ssh \(state.name) \(machine) -- journalctl -u slipway-etcd-backup -n 20")")
         }
-        guard desired.spec.backups?.store == nil, let last = history.lastBackup else { return [] }
+        guard desired.spec.backups?.store == nil, let last = history.lastBackup else { return nil }
         let days = Int(now.timeIntervalSince(last) / 86_400)
-        guard days >= Self.backupMaximumDays else { return [] }
-        return [
-            warning(.backup, "the newest backup in the store is \(days) days old", "take one: \(slipway: "backup cluster \(state.name)")")
-        ]
+        guard days >= Self.backupMaximumDays else { return nil }
+        return warning(
+            .backup, "the newest backup in the store is \(days) days old", "take one: \(slipway: "backup cluster \(state.name)")")
     }
 
-    private var evenControlPlane: [Warning] {
-        guard let risk = EvenControlPlane.risk(of: desired) else { return [] }
-        return [warning(.evenControlPlane, risk.cause, "\(risk.remedy): \(slipway: "edit cluster \(state.name)")")]
+    private var evenControlPlane: Warning? {
+        guard let risk = EvenControlPlane.risk(of: desired) else { return nil }
+        return warning(.evenControlPlane, risk.cause, "\(risk.remedy): \(slipway: "edit cluster \(state.name)")")
     }
 
-    private var zones: [Warning] {
+    private var zones: Warning? {
         let zones = Set(state.machines.controlPlane.map(\.zone))
-        guard zones.count == 1, let zone = zones.first else { return [] }
-        return [
-            warning(
-                .singleZone, "the whole control plane is in zone \(zone), so the API won't survive its loss",
-                "for production, give the control plane three machines in three zones: \(slipway: "edit cluster \(state.name)")")
-        ]
+        guard zones.count == 1, let zone = zones.first else { return nil }
+        return warning(
+            .singleZone, "the whole control plane is in zone \(zone), so the API won't survive its loss",
+            "for production, give the control plane three machines in three zones: \(slipway: "edit cluster \(state.name)")")
     }
 
-    private var release: [Warning] {
+    private var release: Warning? {
         guard let version = state.heldVersion ?? desired.spec.kubernetesVersion, let release = SupportedVersions.release(of: version),
             !release.getsFixes(on: now)
-        else { return [] }
+        else { return nil }
         let canUpgrade = SupportedVersions.known.contains { $0.minor == release.minor + 1 }
-        return [
-            warning(
-                .release, "Kubernetes \(release.title) has had no fixes since \(release.supportedUntil)",
-                canUpgrade
-                    ? "preview the upgrade: \(slipway: "upgrade cluster \(state.name)")"
-                    : "create a cluster with a newer one: \(slipway: "get versions")")
-        ]
+        return warning(
+            .release, "Kubernetes \(release.title) has had no fixes since \(release.supportedUntil)",
+            canUpgrade
+                ? "preview the upgrade: \(slipway: "upgrade cluster \(state.name)")"
+                : "create a cluster with a newer one: \(slipway: "get versions")")
     }
 
-    private var ownClock: [Warning] {
-        guard let offset = probes.referenceOffset(in: state) else { return [] }
+    private var ownClock: Warning? {
+        guard let offset = probes.referenceOffset(in: state) else { return nil }
         let difference = max(offset.lowerBound, -offset.upperBound)
-        guard difference > ProbeRules.clockTolerance else { return [] }
-        return [
-            warning(
-                .clock, "this machine's clock and the control plane's differ by \(ProbeRules.rounded(difference))",
-                "on the one that is wrong, run: timedatectl set-ntp true")
-        ]
+        guard difference > ProbeRules.clockTolerance else { return nil }
+        return warning(
+            .clock, "this machine's clock and the control plane's differ by \(ProbeRules.rounded(difference))",
+            "on the one that is wrong, run: timedatectl set-ntp true")
     }
 }

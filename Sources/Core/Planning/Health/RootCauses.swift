@@ -4,8 +4,7 @@ extension ValidationReport {
     /// Returns the report with its `rootProblems`, and without advice to log in to a machine that refuses logins. Call it last.
     public func grouped(state: ClusterState, observation: Observation) -> ValidationReport {
         let causes = RootCauses(conditions, state: state, observation: observation)
-        var report = self
-        for (index, condition) in conditions.enumerated() { report.conditions[index].problems = condition.problems.map(causes.usable) }
+        var report = replacingRemedies { causes.usableRemedy(for: $1) }
         report.rootProblems = causes.roots
         // A running command is a likelier cause than an edit.
         guard !isHealthy, !warnings.contains(where: { $0.name == .running }) else { return report }
@@ -96,22 +95,20 @@ struct RootCauses {
             members[first, default: []].append(keeper)
         }
         return order.map { index in
-            let problem = usable(findings[index].problem)
+            let problem = findings[index].problem
             let consequences = members[index, default: []].filter { $0 != index }.map { findings[$0] }.map {
                 ValidationReport.Consequence(condition: $0.condition, address: $0.problem.address, cause: $0.problem.cause)
             }
             return ValidationReport.RootProblem(
-                condition: findings[index].condition, address: problem.address, cause: problem.cause, remedy: problem.remedy,
+                condition: findings[index].condition, address: problem.address, cause: problem.cause, remedy: usableRemedy(for: problem),
                 consequences: consequences, kind: problem.kind, quotation: problem.quotation)
         }
     }
 
-    /// Returns the problem with the machine's own remedy, if its remedy would log in to a machine that is dead.
-    func usable(_ problem: ValidationReport.Problem) -> ValidationReport.Problem {
-        guard let fault = problem.remedy.logins.compactMap({ death(of: $0.machine) }).first else { return problem }
-        var problem = problem
-        problem.remedy = "first repair \(findings[fault].problem.address): \(findings[fault].problem.remedy)"
-        return problem
+    /// Returns the machine's own remedy, if that of the problem would log in to a machine that is dead.
+    func usableRemedy(for problem: ValidationReport.Problem) -> Advice {
+        guard let fault = problem.remedy.logins.compactMap({ death(of: $0.machine) }).first else { return problem.remedy }
+        return "first repair \(findings[fault].address): \(findings[fault].problem.remedy)"
     }
 
     // MARK: Rules

@@ -46,16 +46,13 @@ extension Validation.View {
             .joined(separator: ": ")
     }
 
+    private func unreadable(_ name: ValidationReport.Condition.Name, _ objects: String) -> ValidationReport.Condition {
+        let cause = "the \(objects) cannot be read while the API is not ready"
+        return condition(name, "", [problem(Address(.cluster, state.name), cause, "fix the API server first")])
+    }
+
     func nodes() -> ValidationReport.Condition {
-        guard observation.cluster.api.status == .ready || !observation.cluster.nodes.isEmpty else {
-            return condition(
-                .nodes, "",
-                [
-                    problem(
-                        Address(.cluster, state.name), "the nodes cannot be read while the API is not ready", "fix the API server first"
-                    )
-                ])
-        }
+        guard observation.cluster.api.status == .ready || !observation.cluster.nodes.isEmpty else { return unreadable(.nodes, "nodes") }
         var problems: [ValidationReport.Problem] = []
         // A kubelet chooses its node's providerID, but not its name.
         let nodes = Dictionary(observation.cluster.nodes.compactMap { node in node.providerID.map { ($0, node) } }) { first, second in
@@ -129,14 +126,7 @@ extension Validation.View {
     }
 
     func systemPods() -> ValidationReport.Condition {
-        guard let workload = observation.cluster.workload else {
-            return condition(
-                .systemPods, "",
-                [
-                    problem(
-                        Address(.cluster, state.name), "the pods cannot be read while the API is not ready", "fix the API server first")
-                ])
-        }
+        guard let workload = observation.cluster.workload else { return unreadable(.systemPods, "pods") }
         let pods = workload.pods.filter { $0.namespace == Validation.systemNamespace || $0.details?.isCritical == true }
         let problems = pods.filter { !$0.isReady && !$0.isFinished && !$0.isEnding }.map { pod in
             problem(
@@ -150,10 +140,7 @@ extension Validation.View {
     }
 
     func addons() -> ValidationReport.Condition {
-        if observation.cluster.addons == nil, observation.cluster.api.status != .ready {
-            let cause = "the add-ons cannot be read while the API is not ready"
-            return condition(.addons, "", [problem(Address(.cluster, state.name), cause, "fix the API server first")])
-        }
+        if observation.cluster.addons == nil, observation.cluster.api.status != .ready { return unreadable(.addons, "add-ons") }
         let there = observation.cluster.addons ?? [:]
         var problems = content.addons.filter { there[$0.name] != $0.digest }.map { addon in
             let state = there[addon.name].map {
@@ -162,9 +149,7 @@ extension Validation.View {
             return problem(Address(.addon, addon.name), state ?? "the add-on is not installed", update)
         }
         for (name, objects) in (observation.cluster.lostObjects ?? [:]).sorted(by: { $0.key < $1.key }) {
-            problems.append(
-                problem(
-                    Address(.addon, name), "objects were deleted: \(objects.joined(separator: ", "))", update))
+            problems.append(problem(Address(.addon, name), "objects were deleted: \(objects.joined(separator: ", "))", update))
         }
         for (name, objects) in (observation.cluster.idleObjects ?? [:]).sorted(by: { $0.key < $1.key }) {
             problems += objects.map { problem(Address(.addon, name), $0.cause, "\(state.kubectl) \($0.command)") }

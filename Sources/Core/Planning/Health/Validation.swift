@@ -30,7 +30,7 @@ public enum Validation {
         let report = ValidationReport(cluster: state.name, isHealthy: conditions.allSatisfy(\.passed), conditions: conditions)
         // An update can't help once etcd has permanently lost its quorum, so no other remedy works.
         let remedy = isLost ? ControlPlaneRules.restoreHint(state) : view.leaderless?.hint
-        return remedy.map(report.replacingRemedies) ?? report
+        return remedy.map { remedy in report.replacingRemedies { _, _ in remedy } } ?? report
     }
 
     /// The inputs that all conditions share.

@@ -102,10 +102,7 @@ extension ValidationReport.Problem {
 
 extension ValidationReport {
     /// The problems without duplicates. One problem may fail several conditions.
-    public var distinctProblems: [Problem] {
-        var seen: Set<Problem> = []
-        return conditions.flatMap(\.problems).filter { seen.insert($0).inserted }
-    }
+    public var distinctProblems: [Problem] { conditions.flatMap(\.problems).uniqued() }
 
     public func adding(_ more: [Condition]) -> ValidationReport {
         var report = self
@@ -114,10 +111,12 @@ extension ValidationReport {
         return report
     }
 
-    public func replacingRemedies(with remedy: Advice) -> ValidationReport {
+    func replacingRemedies(_ remedy: (Condition.Name, Problem) -> Advice) -> ValidationReport {
         var report = self
-        for condition in conditions.indices {
-            for problem in conditions[condition].problems.indices { report.conditions[condition].problems[problem].remedy = remedy }
+        for (index, condition) in conditions.enumerated() {
+            for (number, problem) in condition.problems.enumerated() {
+                report.conditions[index].problems[number].remedy = remedy(condition.name, problem)
+            }
         }
         return report
     }
@@ -127,14 +126,9 @@ extension ValidationReport {
     /// - Parameter activity: A clause that names the command.
     public func during(_ activity: String) -> ValidationReport {
         let remedy: Advice = "wait for the running command: \(slipway: "validate cluster \(cluster) --wait 10m")"
-        var report = replacingRemedies(with: remedy)
         // A rolling update waits for these conditions and can't repair them, so their own remedies must stay visible.
-        for index in conditions.indices
-        where [.controllers, .extensions, .traffic, .capacity, .clocks].contains(conditions[index].name) {
-            for (number, problem) in conditions[index].problems.enumerated() {
-                report.conditions[index].problems[number].remedy = "the running command may cause this; if it lasts, \(problem.remedy)"
-            }
-        }
+        let awaited: Set<Condition.Name> = [.controllers, .extensions, .traffic, .capacity, .clocks]
+        var report = replacingRemedies { awaited.contains($0) ? "the running command may cause this; if it lasts, \($1.remedy)" : remedy }
         let running = Warning(name: .running, address: Address(.cluster, cluster), cause: activity, remedy: remedy)
         report.warnings = [running] + warnings.filter { ![.unfinished, .pendingRoll].contains($0.name) }
         return report
@@ -144,14 +138,9 @@ extension ValidationReport {
     /// `apply`, each remedy starts with resuming the plan.
     /// - Parameter resume: The command line that finishes the work, if it is known.
     public func after(unfinished command: String, resume: Advice? = nil) -> ValidationReport {
-        var report = self
         // The usual remedies, such as uncordoning a node or updating, would act outside the plan that was reviewed.
-        for index in conditions.indices where command == "apply" {
-            for (number, problem) in conditions[index].problems.enumerated() {
-                report.conditions[index].problems[number].remedy =
-                    "resume the saved plan first: \(slipway: "apply FILE --yes"); if the problem remains, \(problem.remedy)"
-            }
-        }
+        let resuming: Advice = "resume the saved plan first: \(slipway: "apply FILE --yes"); if the problem remains, "
+        var report = command == "apply" ? replacingRemedies { resuming + $1.remedy } : self
         guard !warnings.contains(where: { $0.name == .unfinished }) else { return report }
         report.warnings.insert(
             Warning(
@@ -169,15 +158,10 @@ extension ValidationReport {
             ["update", "rolling-update"].contains { other.runs(slipway: "\($0) cluster \(cluster) --yes") }
                 && other.words != command.commands.first?.words
         }
-        var report = self
-        for index in conditions.indices {
-            for (number, problem) in conditions[index].problems.enumerated() {
-                guard problem.kind == .cordonedNode || problem.remedy.commands.contains(where: undoes) else { continue }
-                report.conditions[index].problems[number].remedy =
-                    "finish the rolling update first: \(finish); if the problem remains, \(problem.remedy)"
-            }
+        return replacingRemedies { _, problem in
+            guard problem.kind == .cordonedNode || problem.remedy.commands.contains(where: undoes) else { return problem.remedy }
+            return "finish the rolling update first: \(finish); if the problem remains, \(problem.remedy)"
         }
-        return report
     }
 
     /// The report with a condition `warnings`, which fails if there are any.

@@ -148,7 +148,7 @@ extension ValidationReport {
     public func prefixed(by error: SlipwayError) -> ValidationReport {
         let remedy = error.hint ?? ""
         let first = Problem(address: error.address ?? Address(.cluster, cluster), cause: error.cause, remedy: remedy)
-        var report = replacingRemedies(with: remedy)
+        var report = replacingRemedies { _, _ in remedy }
         report.isHealthy = false
         report.conditions.insert(Condition(name: .store, summary: "", problems: [first]), at: 0)
         return report

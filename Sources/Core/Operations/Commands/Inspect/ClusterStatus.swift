@@ -26,11 +26,6 @@ public struct ClusterStatus: Encodable, Sendable {
     public var planningError: String?
     /// The recent runs, oldest first.
     public var runs: [RunSummary] = []
-    /// The reason the health is unknown.
-    public var failure: SlipwayError?
-
-    /// Omits `failure`, which commands report like any other error.
-    private enum CodingKeys: String, CodingKey {
-        case time, cluster, health, problems, rootProblems, warnings, pools, machines, pending, planningError, runs
-    }
+    /// The reason the health is unknown. Commands report it like any other error.
+    @Transient public var failure: SlipwayError?
 }

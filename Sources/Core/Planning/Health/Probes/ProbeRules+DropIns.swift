@@ -4,18 +4,12 @@ import ClusterModel
 extension ProbeRules {
     /// Returns the report with the drop-ins of each failing unit in its remedy, because a restart or an update would keep them in effect.
     /// A drop-in is the user's, so it is no problem by itself, and Slipway never removes it.
-    func namingDropIns(in report: ValidationReport) -> ValidationReport {
-        var report = report
-        for index in report.conditions.indices {
-            report.conditions[index].problems = report.conditions[index].problems.map(namingDropIns(of:))
-        }
-        return report
-    }
+    func namingDropIns(in report: ValidationReport) -> ValidationReport { report.replacingRemedies { remedyNamingDropIns(of: $1) } }
 
-    private func namingDropIns(of problem: Problem) -> Problem {
-        guard let (machine, unit) = unit(behind: problem) else { return problem }
+    private func remedyNamingDropIns(of problem: Problem) -> Advice {
+        guard let (machine, unit) = unit(behind: problem) else { return problem.remedy }
         let dropIns = (probes.machines[machine]?.result.dropIns ?? []).filter { $0.unit == unit }
-        guard !dropIns.isEmpty else { return problem }
+        guard !dropIns.isEmpty else { return problem.remedy }
         let (listed, manual) = (dropIns.filter(\.isFromSpec).map(\.path), dropIns.filter { !$0.isFromSpec }.map(\.path))
         var steps: [Advice] = []
         if !listed.isEmpty {
@@ -25,11 +19,8 @@ extension ProbeRules {
         let moves = manual.map { "mv \($0) \($0)\(RepairScript.disabledSuffix)" }
         let script = (moves + ["systemctl daemon-reload", "systemctl restart \(unit)"]).joined(separator: " && ")
         steps.append("run: \(ssh(machine, script: script))")
-        var problem = problem
-        problem.remedy =
-            "\(unit) is changed by \(dropIns.map(\.path).joined(separator: ", ")); to try without, "
+        return "\(unit) is changed by \(dropIns.map(\.path).joined(separator: ", ")); to try without, "
             + "\(steps.joined(separator: "; then ")); otherwise \(problem.remedy)"
-        return problem
     }
 
     /// Returns the unit that a problem is about: the one at its address, or the one that its remedy restarts or reads the log of.
