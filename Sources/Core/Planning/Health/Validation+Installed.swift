@@ -3,13 +3,13 @@ import ClusterModel
 
 extension Validation.View {
     /// Returns a problem for each kind of damage on a machine.
-    func damage(_ facts: HostFacts, at address: Address) -> [ValidationReport.Problem] {
+    func damage(_ facts: HostFacts, at address: Address) -> [Problem] {
         DamagedItem.Kind.allCases.compactMap { kind in
             let names = facts.damaged(kind).joined(separator: ", ")
             guard !names.isEmpty else { return nil }
             // A machine that shares the host's kernel can't load modules.
             let isOnHost = kind == .module && desired.spec.cloud.provider.traits.sharesHost
-            return problem(address, kind.cause(names), isOnHost ? "load it on this computer: sudo modprobe br_netfilter" : update)
+            return Problem(address, kind.cause(names), isOnHost ? "load it on this computer: sudo modprobe br_netfilter" : update)
         }
     }
 }

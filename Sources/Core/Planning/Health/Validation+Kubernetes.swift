@@ -4,23 +4,23 @@ import ClusterModel
 
 /// The conditions that are read from the Kubernetes API.
 extension Validation.View {
-    func api() -> ValidationReport.Condition {
-        var problems: [ValidationReport.Problem] = []
+    func api() -> Condition {
+        var problems: [Problem] = []
         let health = observation.cluster.api
         if health.status != .ready {
-            problems.append(problem(Address(.cluster, state.name), describe(health, of: "the API"), apiRemedy))
+            problems.add(Address(.cluster, state.name), describe(health, of: "the API"), apiRemedy)
         }
-        for controlPlaneNode in controlPlane {
-            let address = Address(.service, "\(controlPlaneNode.name)/\(NodeService.apiserver.rawValue)")
+        for machine in controlPlane {
+            let address = Address(.service, "\(machine.name)/\(NodeService.apiserver.rawValue)")
             // If the cluster's API address is already reported as down, don't repeat that for each node.
-            guard let own = observation.cluster.controlPlane[controlPlaneNode.name] else {
-                if health.status == .ready { problems.append(unseen(address, of: controlPlaneNode)) }
+            guard let own = observation.cluster.controlPlane[machine.name] else {
+                if health.status == .ready { problems.append(unseen(address, of: machine)) }
                 continue
             }
             guard own.status != .ready else { continue }
-            problems.append(problem(address, describe(own, of: "its own API server"), repair(.apiserver, on: controlPlaneNode.name)))
+            problems.add(address, describe(own, of: "its own API server"), repair(.apiserver, on: machine.name))
         }
-        return condition(.api, "the API is ready, also on every control plane node", problems)
+        return Condition(.api, "the API is ready, also on every control plane node", problems)
     }
 
     /// The remedy for an API that isn't ready at the cluster's address. It starts from the lowest layer that is known to be broken.
@@ -46,14 +46,14 @@ extension Validation.View {
             .joined(separator: ": ")
     }
 
-    private func unreadable(_ name: ValidationReport.Condition.Name, _ objects: String) -> ValidationReport.Condition {
+    private func unreadable(_ name: Condition.Name, _ objects: String) -> Condition {
         let cause = "the \(objects) cannot be read while the API is not ready"
-        return condition(name, "", [problem(Address(.cluster, state.name), cause, "fix the API server first")])
+        return Condition(name, "", [Problem(Address(.cluster, state.name), cause, "fix the API server first")])
     }
 
-    func nodes() -> ValidationReport.Condition {
+    func nodes() -> Condition {
         guard observation.cluster.api.status == .ready || !observation.cluster.nodes.isEmpty else { return unreadable(.nodes, "nodes") }
-        var problems: [ValidationReport.Problem] = []
+        var problems: [Problem] = []
         // A kubelet chooses its node's providerID, but not its name.
         let nodes = Dictionary(observation.cluster.nodes.compactMap { node in node.providerID.map { ($0, node) } }) { first, second in
             state.machines[second.name]?.providerID == second.providerID ? second : first
@@ -62,25 +62,23 @@ extension Validation.View {
             let address = Address(.node, entry.name)
             guard let node = entry.providerID.flatMap({ nodes[$0] }) else {
                 let cause = entry.hasNeverServed ? "the machine has not joined" : "its Node was deleted from Kubernetes"
-                problems.append(problem(address, cause, joinRemedy(entry)))
+                problems.add(address, cause, joinRemedy(entry))
                 continue
             }
             problems += health(node, of: entry)
             let used = observation.hosts[entry.name]?.facts?.diskUsed
             if let shortage = DiskSpace.shortage(used, on: desired.spec.cloud.provider) {
-                problems.append(
-                    problem(address, shortage, "see what fills it: \(slipway: "ssh \(state.name) \(entry.name) -- du -hd 3 /var")"))
+                problems.add(address, shortage, "see what fills it: \(slipway: "ssh \(state.name) \(entry.name) -- du -hd 3 /var")")
             }
         }
         let known = Set(entries.compactMap(\.providerID))
         let stale = Set(observation.staleNodes(of: state))
         for node in observation.cluster.nodes where !known.contains(node.providerID ?? "") {
-            problems.append(
-                problem(
-                    Address(.node, node.name), "no machine of this cluster has its providerID (\(node.providerID ?? "none"))",
-                    stale.contains(node.name) ? update : "if it is not needed: \(state.kubectl) delete node \(node.name)"))
+            problems.add(
+                Address(.node, node.name), "no machine of this cluster has its providerID (\(node.providerID ?? "none"))",
+                stale.contains(node.name) ? update : "if it is not needed: \(state.kubectl) delete node \(node.name)")
         }
-        return condition(.nodes, "\(nodeEntries.count) of \(nodeEntries.count) nodes are ready and admitted", problems)
+        return Condition(.nodes, "\(nodeEntries.count) of \(nodeEntries.count) nodes are ready and admitted", problems)
     }
 
     /// Kubelet registers only when it starts. An update restarts it if its Node is missing, and admits the node again.
@@ -89,20 +87,19 @@ extension Validation.View {
         return isRunning && !entry.hasNeverServed ? update : repair(.kubelet, on: entry.name)
     }
 
-    private func health(_ node: NodeObservation, of entry: MachineEntry) -> [ValidationReport.Problem] {
+    private func health(_ node: NodeObservation, of entry: MachineEntry) -> [Problem] {
         let address = Address(.node, node.name)
-        var problems: [ValidationReport.Problem] = []
+        var problems: [Problem] = []
         if !node.isReady {
             let ready = node.conditions.first { $0.type == "Ready" }
-            problems.append(
-                problem(
-                    address, "the node is not ready: \(ready?.message ?? "no condition was reported")", repair(.kubelet, on: entry.name)))
+            problems.add(
+                address, "the node is not ready: \(ready?.message ?? "no condition was reported")", repair(.kubelet, on: entry.name))
         }
         // Other conditions are informational, and newer releases add more of them.
         let faults: Set = ["MemoryPressure", "DiskPressure", "PIDPressure", "NetworkUnavailable"]
         for condition in node.conditions where faults.contains(condition.type) && condition.status == "True" {
             let remedy: Advice = "see what runs there, and its events: \(state.kubectl) describe node \(node.name)"
-            problems.append(problem(address, "\(condition.type): \(condition.message)", remedy))
+            problems.add(address, "\(condition.type): \(condition.message)", remedy)
         }
         var wanted = content.node(entry.design)
         // Earlier releases didn't set this label, and a node works without it.
@@ -110,61 +107,61 @@ extension Validation.View {
         if let difference = NodeDifference.first(wanted, node, providerID: entry.providerID), node.isReady {
             // A new node lacks its pod range and labels too, but the startup taint explains all of them.
             let waiting = "the node has joined, but accepts no pods yet (taint \(DesiredNode.startupTaint.key))"
-            problems.append(problem(address, node.isAdmitted ? "\(difference)" : waiting, update))
+            problems.add(address, node.isAdmitted ? "\(difference)" : waiting, update)
         }
         if node.unschedulable {
             problems.append(
-                problem(address, "the node is cordoned", "when maintenance is finished: \(state.kubectl) uncordon \(node.name)")
+                Problem(address, "the node is cordoned", "when maintenance is finished: \(state.kubectl) uncordon \(node.name)")
                     .marked(.cordonedNode))
         }
         if let version = entry.version ?? desired.spec.kubernetesVersion, node.kubeletVersion != version.tag {
             let isInstalled = observation.hosts[entry.name]?.facts?.binaries == version
             let remedy: Advice = isInstalled ? "restart it: \(ssh(entry.name, "systemctl restart kubelet"))" : update
-            problems.append(problem(address, "its kubelet is \(node.kubeletVersion) and should be \(version.tag)", remedy))
+            problems.add(address, "its kubelet is \(node.kubeletVersion) and should be \(version.tag)", remedy)
         }
         return problems
     }
 
-    func systemPods() -> ValidationReport.Condition {
+    func systemPods() -> Condition {
         guard let workload = observation.cluster.workload else { return unreadable(.systemPods, "pods") }
         let pods = workload.pods.filter { $0.namespace == Validation.systemNamespace || $0.details?.isCritical == true }
         let problems = pods.filter { !$0.isReady && !$0.isFinished && !$0.isEnding }.map { pod in
-            problem(
+            Problem(
                 Address(.pod, pod.title),
                 pod.node == nil
                     ? "the pod has no node yet\(pod.details?.unschedulable.map { ": \($0)" } ?? "")"
                     : "the pod is \(pod.phase) and not ready\(pod.waiting.map { ": \($0)" } ?? "")",
                 "\(command: "\(state.kubectl) describe pod --namespace \(pod.namespace) \(pod.name)")")
         }
-        return condition(.systemPods, "critical pods and those of \(Validation.systemNamespace) are ready", problems)
+        return Condition(.systemPods, "critical pods and those of \(Validation.systemNamespace) are ready", problems)
     }
 
-    func addons() -> ValidationReport.Condition {
+    func addons() -> Condition {
         if observation.cluster.addons == nil, observation.cluster.api.status != .ready { return unreadable(.addons, "add-ons") }
         let there = observation.cluster.addons ?? [:]
         var problems = content.addons.filter { there[$0.name] != $0.digest }.map { addon in
             let state = there[addon.name].map {
                 $0.isEmpty ? "its installation was not finished" : "the add-on does not match the spec"
             }
-            return problem(Address(.addon, addon.name), state ?? "the add-on is not installed", update)
+            return Problem(Address(.addon, addon.name), state ?? "the add-on is not installed", update)
         }
         for (name, objects) in (observation.cluster.lostObjects ?? [:]).sorted(by: { $0.key < $1.key }) {
-            problems.append(problem(Address(.addon, name), "objects were deleted: \(objects.joined(separator: ", "))", update))
+            problems.add(Address(.addon, name), "objects were deleted: \(objects.joined(separator: ", "))", update)
         }
         for (name, objects) in (observation.cluster.idleObjects ?? [:]).sorted(by: { $0.key < $1.key }) {
-            problems += objects.map { problem(Address(.addon, name), $0.cause, "\(state.kubectl) \($0.command)") }
+            problems += objects.map { Problem(Address(.addon, name), $0.cause, "\(state.kubectl) \($0.command)") }
         }
         for name in there.keys.sorted() where desired.spec.refuses(addon: name) {
-            problems.append(problem(Address(.addon, name), "the add-on is installed, and the spec does not want it", update))
+            problems.add(Address(.addon, name), "the add-on is installed, and the spec does not want it", update)
         }
         let isExplained = problems.contains { $0.address == Address(.addon, AddonSpec.dns) }
         if let names = observation.cluster.names, names.status != .ready, !isExplained {
             problems.append(
-                problem(
+                Problem(
                     Address(.addon, AddonSpec.dns), (["no name can be looked up"] + names.details).joined(separator: ": "),
                     "\(command: "\(state.kubectl) logs --namespace \(Validation.systemNamespace) --selector k8s-app=kube-dns")"
                 ).marked(.lookup))
         }
-        return condition(.addons, "all add-ons in the spec are installed", problems)
+        return Condition(.addons, "all add-ons in the spec are installed", problems)
     }
 }

@@ -35,6 +35,9 @@ public enum Validation {
 
     /// The inputs that all conditions share.
     struct View {
+        typealias Condition = ValidationReport.Condition
+        typealias Problem = ValidationReport.Problem
+
         let desired: Cluster
         let state: ClusterState
         let observation: Observation
@@ -51,16 +54,6 @@ public enum Validation {
         var controlPlane: [MachineEntry] { state.machines.controlPlane }
         var nodeEntries: [MachineEntry] { entries.filter(\.isNode) }
 
-        func condition(_ name: ValidationReport.Condition.Name, _ summary: String, _ problems: [ValidationReport.Problem])
-            -> ValidationReport.Condition
-        {
-            ValidationReport.Condition(name: name, summary: summary, problems: problems)
-        }
-
-        func problem(_ address: Address, _ cause: String, _ remedy: Advice) -> ValidationReport.Problem {
-            ValidationReport.Problem(address: address, cause: cause, remedy: remedy)
-        }
-
         /// Whether every created machine is stopped, as after `slipway stop` or a host reboot.
         var isStopped: Bool {
             let created = entries.filter { $0.providerID != nil }
@@ -69,15 +62,15 @@ public enum Validation {
 
         /// Collapses a failed condition into one problem and remedy, because only the cloud can be queried about a stopped cluster. A host
         /// reboot takes the network down, but `slipway stop` doesn't.
-        func stopped(_ condition: ValidationReport.Condition) -> ValidationReport.Condition {
+        func stopped(_ condition: Condition) -> Condition {
             guard !condition.passed else { return condition }
             var condition = condition
             let remedy: Advice = observation.cloud.network?.isUp == true ? "run: \(slipway: "start cluster \(state.name) --yes")" : update
             condition.problems =
                 condition.name == .network
-                ? condition.problems.map { problem(Address(.network, state.name), $0.cause, remedy) }
+                ? condition.problems.map { Problem(Address(.network, state.name), $0.cause, remedy) }
                 : [
-                    problem(
+                    Problem(
                         Address(.cluster, state.name), "the cluster is stopped: none of its \(entries.count) machines is running",
                         remedy
                     ).marked(.stoppedCluster)
@@ -87,16 +80,16 @@ public enum Validation {
 
         // MARK: Conditions
 
-        func network() -> ValidationReport.Condition {
+        func network() -> Condition {
             let address = Address(.network, state.name)
-            let problems: [ValidationReport.Problem]
+            let problems: [Problem]
             switch observation.cloud.network {
-            case nil: problems = [problem(address, "the cloud has no network of this cluster", update)]
+            case nil: problems = [Problem(address, "the cloud has no network of this cluster", update)]
             case let network? where !network.isUp:
-                problems = [problem(address, "the network is down, for example after a reboot of the host", update)]
-            case let network?: problems = differences(network).map { problem(address, $0, update) }
+                problems = [Problem(address, "the network is down, for example after a reboot of the host", update)]
+            case let network?: problems = differences(network).map { Problem(address, $0, update) }
             }
-            return condition(.network, "the machines' network is up", problems)
+            return Condition(.network, "the machines' network is up", problems)
         }
 
         /// Returns how the network differs from the spec. Ignores spec errors, because a stored spec was already checked.
@@ -114,15 +107,14 @@ public enum Validation {
             }
         }
 
-        func machines() -> ValidationReport.Condition {
-            var problems: [ValidationReport.Problem] = []
+        func machines() -> Condition {
+            var problems: [Problem] = []
             let control = controlPlane.count
             if control != desired.spec.controlPlane.count {
-                problems.append(
-                    problem(
-                        Address(.cluster, state.name),
-                        "the control plane has \(TerminalText.counted(control, "machine")) and should have \(desired.spec.controlPlane.count)",
-                        update))
+                problems.add(
+                    Address(.cluster, state.name),
+                    "the control plane has \(TerminalText.counted(control, "machine")) and should have \(desired.spec.controlPlane.count)",
+                    update)
             }
             for pool in desired.spec.pools {
                 let members = entries.filter { $0.pool == pool.name }
@@ -130,55 +122,52 @@ public enum Validation {
                 if members.count != size {
                     // Surplus machines stay until machines of the right instance type are in service.
                     let isRolled = members.count > size && members.contains { !pool.instanceTypes.contains($0.instanceType) }
-                    problems.append(
-                        problem(
-                            Address(.cluster, state.name),
-                            "pool \(pool.name) has \(TerminalText.counted(members.count, "machine")) and should have \(size)",
-                            isRolled ? "run: \(slipway: "rolling-update cluster \(state.name) --yes")" : update))
+                    problems.add(
+                        Address(.cluster, state.name),
+                        "pool \(pool.name) has \(TerminalText.counted(members.count, "machine")) and should have \(size)",
+                        isRolled ? "run: \(slipway: "rolling-update cluster \(state.name) --yes")" : update)
                 }
             }
             let bastions = (entries.count { $0.role == .bastion }, desired.spec.hasBastion ? 1 : 0)
             if bastions.0 != bastions.1 {
-                problems.append(
-                    problem(Address(.cluster, state.name), "the cluster has \(bastions.0) bastions and should have \(bastions.1)", update))
+                problems.add(Address(.cluster, state.name), "the cluster has \(bastions.0) bastions and should have \(bastions.1)", update)
             }
             for entry in entries {
                 let address = Address(.machine, entry.name)
                 switch statuses[entry.name] {
                 case .running?: break
-                case let status?: problems.append(problem(address, "the machine is \(status.rawValue)", revive(entry)))
-                case nil: problems.append(problem(address, entry.absence, update))
+                case let status?: problems.add(address, "the machine is \(status.rawValue)", revive(entry))
+                case nil: problems.add(address, entry.absence, update)
                 }
             }
             for machine in observation.cloud.machines where state.machines[machine.name] == nil && machine.status != .terminated {
-                problems.append(
-                    problem(
-                        Address(.machine, machine.name), "the cloud has it under this cluster's tags, but it is not in the state",
-                        "see what an update would do with it: \(slipway: "update cluster \(state.name)")"))
+                problems.add(
+                    Address(.machine, machine.name), "the cloud has it under this cluster's tags, but it is not in the state",
+                    "see what an update would do with it: \(slipway: "update cluster \(state.name)")")
             }
-            return condition(.machines, "\(entries.count) of \(entries.count) machines run", problems)
+            return Condition(.machines, "\(entries.count) of \(entries.count) machines run", problems)
         }
 
-        func logins() -> ValidationReport.Condition {
-            var problems = entries.compactMap { entry -> ValidationReport.Problem? in
+        func logins() -> Condition {
+            var problems = entries.compactMap { entry -> Problem? in
                 let address = Address(.host, entry.name)
                 return switch observation.hosts[entry.name] {
                 case .reached: nil
-                case .unreachable(let reason): problem(address, reason.text, revive(entry))
+                case .unreachable(let reason): Problem(address, reason.text, revive(entry))
                 case nil: unseen(address, of: entry)
                 }
             }
-            if acceptsNoLogin { problems.insert(problem(Address(.cluster, state.name), "no machine accepts a login", checkPath), at: 0) }
-            return condition(.logins, "every machine answers with its own host key", problems)
+            if acceptsNoLogin { problems.insert(Problem(Address(.cluster, state.name), "no machine accepts a login", checkPath), at: 0) }
+            return Condition(.logins, "every machine answers with its own host key", problems)
         }
 
         /// Returns the problem for a machine that couldn't be inspected, which is never reported as healthy.
-        func unseen(_ address: Address, of entry: MachineEntry) -> ValidationReport.Problem {
-            problem(address, Validation.unseenMachine, revive(entry))
+        func unseen(_ address: Address, of entry: MachineEntry) -> Problem {
+            Problem(address, Validation.unseenMachine, revive(entry))
         }
 
-        func services() -> ValidationReport.Condition {
-            var problems: [ValidationReport.Problem] = []
+        func services() -> Condition {
+            var problems: [Problem] = []
             for entry in nodeEntries {
                 guard let facts = observation.hosts[entry.name]?.facts else {
                     problems.append(unseen(Address(.service, entry.name), of: entry))
@@ -189,19 +178,17 @@ public enum Validation {
                 for service in wanted where facts.services[service] != "active" {
                     let address = Address(.service, "\(entry.name)/\(service.rawValue)")
                     if service == .apiAddress, observation.cloud.endpointMachines != nil {
-                        problems.append(problem(address, "the API endpoint does not route to it", update))
+                        problems.add(address, "the API endpoint does not route to it", update)
                         continue
                     }
-                    problems.append(
-                        problem(
-                            address, "the service is \(facts.services[service] ?? "not installed")", repair(service, on: entry.name)))
+                    problems.add(address, "the service is \(facts.services[service] ?? "not installed")", repair(service, on: entry.name))
                 }
             }
-            return condition(.services, "all required units are running", problems)
+            return Condition(.services, "all required units are running", problems)
         }
 
-        func files() -> ValidationReport.Condition {
-            var problems: [ValidationReport.Problem] = []
+        func files() -> Condition {
+            var problems: [Problem] = []
             let nodes = nodeEntries
             for (entry, wanted) in zip(nodes, content.specDigests(nodes.map(\.design))) {
                 let address = Address(.host, entry.name)
@@ -213,27 +200,23 @@ public enum Validation {
                 if case .success(let digest) = wanted, facts.specDigest != digest {
                     problems.append(
                         facts.specDigest == nil
-                            ? problem(address, "its content was not delivered yet", update)
-                            : problem(address, "its content is not what the spec asks for: \(difference(facts, of: entry))", update)
+                            ? Problem(address, "its content was not delivered yet", update)
+                            : Problem(address, "its content is not what the spec asks for: \(difference(facts, of: entry))", update)
                                 .marked(.outdatedContent))
                 }
                 guard let version = entry.version ?? desired.spec.kubernetesVersion else { continue }
                 if facts.binaries != version {
-                    problems.append(
-                        problem(
-                            address,
-                            "the machine has \(facts.binaries.map { "Kubernetes \($0)" } ?? "no Kubernetes binaries") and should have \(version)",
-                            update
-                        ))
+                    problems.add(
+                        address,
+                        "the machine has \(facts.binaries.map { "Kubernetes \($0)" } ?? "no Kubernetes binaries") and should have \(version)",
+                        update)
                 } else if let companions = try? NodeBinaries(for: entry.role, version, of: desired.spec).companions,
                     facts.companions ?? [] != companions
                 {
-                    problems.append(
-                        problem(
-                            address,
-                            "the machine has \(facts.companions?.joined(separator: ", ") ?? "no binaries") "
-                                + "and should have \(companions.joined(separator: ", "))", update
-                        ))
+                    problems.add(
+                        address,
+                        "the machine has \(facts.companions?.joined(separator: ", ") ?? "no binaries") "
+                            + "and should have \(companions.joined(separator: ", "))", update)
                 }
             }
             let behind = nodeEntries.filter { $0.version != nil }
@@ -241,7 +224,7 @@ public enum Validation {
                 behind.isEmpty
                 ? ""
                 : "; \(behind.count) of \(nodeEntries.count) machines wait for Kubernetes \(desired.spec.kubernetesVersion.map { "\($0)" } ?? "")"
-            return condition(.content, "files, units and binaries are as delivered\(mixture)", problems)
+            return Condition(.content, "files, units and binaries are as delivered\(mixture)", problems)
         }
 
         /// Returns why a machine's content has another digest. It names settings without their values, which may be secret.
@@ -254,25 +237,25 @@ public enum Validation {
             return "it missed an earlier change of the spec or the keys"
         }
 
-        func certificates() -> ValidationReport.Condition {
-            let problems = entries.compactMap { entry -> ValidationReport.Problem? in
+        func certificates() -> Condition {
+            let problems = entries.compactMap { entry -> Problem? in
                 guard let reason = CertificateRenewal.reason(for: observation.hosts[entry.name]?.facts, now: now) else {
                     return nil
                 }
-                return problem(Address(.host, entry.name), "\(reason)", update)
+                return Problem(Address(.host, entry.name), "\(reason)", update)
             }
-            return condition(.certificates, "all have more than 90 days left", problems)
+            return Condition(.certificates, "all have more than 90 days left", problems)
         }
 
-        func routes() -> ValidationReport.Condition {
+        func routes() -> Condition {
             // Clouds don't report the route to a lost machine, and the machine is already listed as a problem.
-            let problems = nodeEntries.compactMap { entry -> ValidationReport.Problem? in
+            let problems = nodeEntries.compactMap { entry -> Problem? in
                 guard let network = observation.cloud.network, network.isUp, statuses[entry.name] != nil,
                     observation.cloud.routes["\(entry.podCIDR)"] != entry.name
                 else { return nil }
-                return problem(Address(.route, entry.name), "no route sends \(entry.podCIDR) to it", update)
+                return Problem(Address(.route, entry.name), "no route sends \(entry.podCIDR) to it", update)
             }
-            return condition(.routes, "every pod range is routed to its machine", problems)
+            return Condition(.routes, "every pod range is routed to its machine", problems)
         }
     }
 }

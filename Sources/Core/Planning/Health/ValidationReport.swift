@@ -100,6 +100,16 @@ extension ValidationReport.Problem {
     }
 }
 
+extension ValidationReport.Condition {
+    init(_ name: Name, _ summary: String, _ problems: [ValidationReport.Problem]) {
+        self.init(name: name, summary: summary, problems: problems)
+    }
+}
+
+extension [ValidationReport.Problem] {
+    public mutating func add(_ address: Address, _ cause: String, _ remedy: Advice) { append(Element(address, cause, remedy)) }
+}
+
 extension ValidationReport {
     /// The problems without duplicates. One problem may fail several conditions.
     public var distinctProblems: [Problem] { conditions.flatMap(\.problems).uniqued() }

@@ -8,7 +8,7 @@ extension ProbeRules {
     private static let queueTimeout = 60
 
     /// Returns the problem and the name of its condition.
-    var schedulingOutage: (condition: ValidationReport.Condition.Name, problem: Problem)? {
+    var schedulingOutage: (condition: Condition.Name, problem: Problem)? {
         let machines = state.machines.controlPlane.map(\.name).sorted()
         let results = machines.compactMap { probes.machines[$0]?.result }
         // The API servers stamp the pods, so this computer's clock doesn't matter.

@@ -8,7 +8,7 @@ extension ProbeRules {
         var report = report.adding(conditions)
         let controllers = Set(report.conditions.filter { $0.name == .controllers }.flatMap(\.problems).map(\.address))
         let podStarts = podStarts.map { $0.marked(.podStarts) }
-        var symptoms: [ValidationReport.Condition.Name: [Problem]] = [
+        var symptoms: [Condition.Name: [Problem]] = [
             .services: restartLoops.filter { !controllers.contains($0.address) }, .api: apiAddress, .nodes: podStarts,
         ]
         if let (condition, problem) = schedulingOutage, !blamesScheduler(report) { symptoms[condition] = [problem] }

@@ -27,7 +27,7 @@ extension ProbeRules {
         func report(_ machine: String, _ cause: String, _ remedy: Advice) {
             guard faulty.insert(machine).inserted else { return }
             let isStarting = probes.machines[machine]?.result.uptime.map { $0 < Self.startupTime } == true
-            problems.append(Problem(Address(.node, machine), cause, isStarting ? "it has just started; if this lasts, \(remedy)" : remedy))
+            problems.add(Address(.node, machine), cause, isStarting ? "it has just started; if this lasts, \(remedy)" : remedy)
         }
 
         for (machine, result) in results where !result.forwards {
@@ -93,10 +93,9 @@ extension ProbeRules {
         for (machine, result) in results {
             // A hung containerd can also hang kubelet's health check.
             guard let daemon = [NodeService.containerd, .kubelet].first(where: result.hung.contains) else { continue }
-            problems.append(
-                Problem(
-                    Address(.node, machine), "\(daemon.rawValue) runs, but doesn't respond, so no pod can start or stop on it",
-                    restart(daemon, on: machine)))
+            problems.add(
+                Address(.node, machine), "\(daemon.rawValue) runs, but doesn't respond, so no pod can start or stop on it",
+                restart(daemon, on: machine))
         }
         let kubeletFailures = (probes.api?.kubeletFailures ?? [:]).filter { probes.machines[$0.key]?.result.hung.isEmpty != false }
         return problems + kubeletFailures.sorted { $0.key < $1.key }.map { unreachableKubelet(on: $0.key, cause: $0.value) }
@@ -192,16 +191,14 @@ extension ProbeRules {
         let lossy = asked.filter(\.result.losesQueries).map(\.machine)
         if failed.isEmpty, faulty.isEmpty, let first = lossy.first {
             let others = lossy.count > 1 ? " and \(TerminalText.counted(lossy.count - 1, "other node"))" : ""
-            problems.append(
-                Problem(
-                    Address(.addon, AddonSpec.dns), "some DNS queries from pods on \(first)\(others) get no answer",
-                    "look for a DNS pod that is overloaded, or on a broken node: "
-                        + "\(command: "\(state.kubectl) get pods --namespace \(Validation.systemNamespace) --selector k8s-app=kube-dns --output wide")"
-                ))
+            problems.add(
+                Address(.addon, AddonSpec.dns), "some DNS queries from pods on \(first)\(others) get no answer",
+                "look for a DNS pod that is overloaded, or on a broken node: "
+                    + "\(command: "\(state.kubectl) get pods --namespace \(Validation.systemNamespace) --selector k8s-app=kube-dns --output wide")"
+            )
         }
         if failed.isEmpty, let machine = asked.first(where: { !$0.result.resolvesOutside })?.machine {
-            problems.append(
-                Problem(Address(.addon, AddonSpec.dns), "names outside the cluster resolve on \(machine), but not in pods", readDNSLog))
+            problems.add(Address(.addon, AddonSpec.dns), "names outside the cluster resolve on \(machine), but not in pods", readDNSLog)
         }
         return problems
     }

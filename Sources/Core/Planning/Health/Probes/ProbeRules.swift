@@ -4,6 +4,7 @@ public import ClusterModel
 /// Turns the results of probes into conditions. `validate` and the rolling update share these rules.
 public struct ProbeRules: Sendable {
     typealias Problem = ValidationReport.Problem
+    typealias Condition = ValidationReport.Condition
 
     let state: ClusterState
     let probes: Probes
@@ -19,27 +20,30 @@ public struct ProbeRules: Sendable {
 
     /// The tested conditions. One that couldn't be tested is omitted, because another condition already explains why.
     public var conditions: [ValidationReport.Condition] {
-        var all: [(name: ValidationReport.Condition.Name, summary: String, problems: [Problem])] = []
+        var all: [Condition] = []
         if probes.api != nil {
             let controllers =
                 Self.components.flatMap { unit in problems(of: unit).map { $0.marked(.controller(unit)) } }
                 + [permissionProblem(of: .proxy)].compactMap(\.self)
             all += [
-                (.controllers, "the scheduler and the controllers have a leader", controllers),
-                (.extensions, "webhooks and aggregated APIs answer", extensions()),
-                (.traffic, trafficSummary, traffic()),
+                Condition(.controllers, "the scheduler and the controllers have a leader", controllers),
+                Condition(.extensions, "webhooks and aggregated APIs answer", extensions()),
+                Condition(.traffic, trafficSummary, traffic()),
             ]
         }
         if !probes.machines.isEmpty {
-            all += [(.capacity, "disks and pools have room for pods", capacity()), (.clocks, "the machines' clocks agree", clocks())]
+            all += [
+                Condition(.capacity, "disks and pools have room for pods", capacity()),
+                Condition(.clocks, "the machines' clocks agree", clocks()),
+            ]
         }
         if !probes.failures.isEmpty {
             let problems = probes.failures.sorted { $0.key < $1.key }.map { address, cause in
                 Problem(address, "its checks didn't finish: \(cause)", "run again: \(slipway: "validate cluster \(state.name)")")
             }
-            all.append((.checks, "", problems))
+            all.append(Condition(.checks, "", problems))
         }
-        return all.map { ValidationReport.Condition(name: $0.name, summary: $0.summary, problems: $0.problems) }
+        return all
     }
 
     /// Returns the problems that would keep pods from working on one machine.
@@ -180,27 +184,22 @@ public struct ProbeRules: Sendable {
         for (machine, result) in results {
             let address = Address(.host, machine)
             if let disk = result.disks.first(where: \.isReadOnly) {
-                problems.append(
-                    Problem(address, "\(disk.folder) is read-only", "check for disk errors: \(ssh(machine, "journalctl -k -n 50"))"))
+                problems.add(address, "\(disk.folder) is read-only", "check for disk errors: \(ssh(machine, "journalctl -k -n 50"))")
             }
             // Kubelet starts to evict pods at 5 %.
             if let disk = result.disks.first(where: { $0.freeInodes ?? 1 < 0.05 }) {
-                problems.append(
-                    Problem(
-                        address, "the disk of \(disk.folder) is running out of inodes",
-                        "see what uses them: \(ssh(machine, "du --inodes -xd 2 \(disk.folder)"))"))
+                problems.add(
+                    address, "the disk of \(disk.folder) is running out of inodes",
+                    "see what uses them: \(ssh(machine, "du --inodes -xd 2 \(disk.folder)"))")
             }
             if let disk = result.disks.first(where: { $0.folder == NodePaths.etcdData && $0.freeBytes < Self.etcdMinimumBytes }) {
-                problems.append(
-                    Problem(
-                        address, "etcd's disk is almost full", "see what fills it: \(ssh(machine, "du -xhd 2 \(disk.folder)"))"))
+                problems.add(address, "etcd's disk is almost full", "see what fills it: \(ssh(machine, "du -xhd 2 \(disk.folder)"))")
             }
             // The network, bridge and broadcast addresses aren't given to pods.
             if let range = state.machines[machine]?.podCIDR, result.usedAddresses >= range.count - 3 {
-                problems.append(
-                    Problem(
-                        address, "all pod addresses of \(range) are taken, so no pod can start on it",
-                        "release those of pods that are gone: \(ssh(machine, script: RepairScript.staleLeases))"))
+                problems.add(
+                    address, "all pod addresses of \(range) are taken, so no pod can start on it",
+                    "release those of pods that are gone: \(ssh(machine, script: RepairScript.staleLeases))")
             }
         }
         return problems + closedPools()
