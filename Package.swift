@@ -89,7 +89,7 @@ let package = Package(
             [
                 "Rehearsal", "Operations", "Engine", "Planning", "LocalCloud", "AWSCloud", "HetznerCloud", "HostsCloud", "AWSAPI", "SSH",
                 "KubernetesAPI", "Assets", "StateStore", "PKI", "KopsImport", "SpecFormat", "Bootstrap", "Addons", "HostFiles",
-                "ClusterModel",
+                "TerminalLayout", "ClusterModel",
                 argumentParser, yams, "UnaryRPC", nioCore, nioPosix, nioHTTP1, subprocess, crypto,
             ]),
         // Separate from Operations, so that a change to the simulator doesn't rebuild it.
@@ -132,9 +132,10 @@ let package = Package(
         target("HostsCloud", in: .providers, ["Bootstrap", "ClusterModel", "HostFiles", "Templates", subprocess, systemPackage, crypto]),
         target("KopsImport", in: .core, ["SpecFormat", "Addons", "ClusterModel"]),
         // Separate from ClusterModel, so that a new rule or message doesn't rebuild every target.
-        target("SpecFormat", in: .core, ["Addons", "ClusterModel", yams]),
+        target("SpecFormat", in: .core, ["Addons", "TerminalLayout", "ClusterModel", yams]),
         target("Addons", in: .node, ["ClusterModel", yams]),
         // Files, locks and archives on this host.
+        target("TerminalLayout", in: .io, ["ClusterModel"]),
         target("HostFiles", in: .io, ["ClusterModel", "CZlib"]),
         target("ClusterModel", in: .core, []),
         .target(
@@ -151,7 +152,8 @@ let package = Package(
                 "Operations", "Engine", "Planning", "SimulatedCloud", "AWSCloud", "AWSAPI", "StateStore", "PKI", "ClusterModel",
                 "HetznerCloud", "Rehearsal", "SSH", "TestSupport",
             ], path: "Benchmarks", exclude: ["kubeadm", "scripts", "terraform"], swiftSettings: swiftSettings),
-        tests("ClusterModel", []),
+        tests("ClusterModel", ["TerminalLayout"]),
+        tests("TerminalLayout", []),
         tests("HostFiles", [subprocess]),
         tests("Addons", [], exclude: ["Golden"]),
         tests("SpecFormat", [yams], exclude: ["Golden"]),
@@ -189,7 +191,7 @@ let package = Package(
             "SlipwayCommands",
             [
                 "Assets", argumentParser, "Bootstrap", "Engine", "Operations", "PKI", "Planning", "Rehearsal", "SimulatedCloud",
-                "SimulatedProgram", "SpecFormat", "StateStore", "UnaryRPC", subprocess, yams,
+                "SimulatedProgram", "SpecFormat", "StateStore", "TerminalLayout", "UnaryRPC", subprocess, yams,
             ],
             exclude: ["Golden"]),
         .testTarget(

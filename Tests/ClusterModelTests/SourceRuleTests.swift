@@ -1,5 +1,6 @@
 import ClusterModel
 import Foundation
+import TerminalLayout
 import Testing
 
 /// Rules for the sources that the compiler can't enforce.

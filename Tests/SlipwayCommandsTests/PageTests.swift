@@ -1,6 +1,7 @@
 import ClusterModel
 import Foundation
 import Glibc
+import TerminalLayout
 import Testing
 
 @testable import SlipwayCommands

@@ -25,24 +25,4 @@ import Testing
             String(decoding: output.fileHandleForReading.readDataToEndOfFile(), as: UTF8.self) == Self.awkward.map { $0 + "|" }.joined())
         shell.waitUntilExit()
     }
-
-    @Test(arguments: awkward) func commandIsNeverWrapped(_ value: String) {
-        let commands: [ShellCommand] = [
-            "slipway state move \(value) --to \(value) --yes", "aws sso login --profile \(value) --no-browser", "chmod 600 \(value)",
-        ]
-        for command in commands {
-            #expect(
-                wrap("if it doesn't work: \(command); then try again", width: 10) == "if it\ndoesn't\nwork:\n\(command);\nthen try\nagain")
-        }
-    }
-
-    @Test func quotedValueStaysWithItsOption() {
-        #expect(wrap("from now on: \(command: "--state \("my store")") is used", width: 12) == "from now on:\n--state 'my store'\nis used")
-    }
-
-    @Test func proseAboutAProgramIsWrapped() {
-        #expect(
-            wrap("this host has neither docker nor podman installed", width: 21) == "this host has neither\ndocker nor podman\ninstalled")
-        #expect(wrap("slipway doesn't run; it's old", width: 5) == "slipway doesn't run;\nit's\nold")
-    }
 }

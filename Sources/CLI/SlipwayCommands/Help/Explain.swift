@@ -1,6 +1,7 @@
 import ArgumentParser
 import ClusterModel
 import SpecFormat
+import TerminalLayout
 
 struct Explain: AsyncParsableCommand {
     static let configuration = CommandConfiguration(

@@ -1,5 +1,6 @@
 import ClusterModel
 import Engine
+import TerminalLayout
 
 /// Formats an error for the user: the location, the operation, the cause and a hint.
 enum ErrorText {

@@ -1,5 +1,6 @@
 import ClusterModel
 import KopsImport
+import TerminalLayout
 
 /// Formats an import report. Entries that need attention come last, so that they stay visible in a terminal.
 enum ImportReportText {

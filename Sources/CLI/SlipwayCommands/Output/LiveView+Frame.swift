@@ -1,4 +1,5 @@
 import ClusterModel
+import TerminalLayout
 
 extension LiveView {
     /// Returns the lines to show, which fit within the page width and `height`. Finished branches are dropped first, then waiting ones,

@@ -1,4 +1,5 @@
 import ClusterModel
+import TerminalLayout
 
 /// Renders a plan as a Graphviz graph, with a box for each step and an arrow to each step that depends on it.
 enum PlanGraph {

@@ -1,5 +1,6 @@
 import ClusterModel
 import Foundation
+import TerminalLayout
 
 /// Summarizes a plan in a few lines, regardless of the number of machines. Machines of a pool with the same change share a line, so that
 /// differences stand out. `PlanText` shows the individual steps.

@@ -1,4 +1,5 @@
 import ClusterModel
+import TerminalLayout
 
 extension PlanText {
     /// Returns the table of machines, and how full each resized pool gets.

@@ -1,4 +1,5 @@
 import ClusterModel
+import TerminalLayout
 
 /// Formats a full plan for the user: what is created, what runs where, why, and what can't be undone.
 struct PlanText {

@@ -1,6 +1,7 @@
 import ClusterModel
 import Foundation
 import Rehearsal
+import TerminalLayout
 
 /// Formats a rehearsal as a table of steps and their times, followed by a summary.
 struct RehearsalText {

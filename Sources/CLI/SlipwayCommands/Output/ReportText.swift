@@ -1,5 +1,6 @@
 import ClusterModel
 import Planning
+import TerminalLayout
 
 /// Formats a validation report as a table of conditions, followed by each root problem with its remedy and consequences.
 enum ReportText {

@@ -1,4 +1,5 @@
 import ClusterModel
+import TerminalLayout
 
 /// A text table in kubectl's style, with upper-case headings and three spaces between columns.
 struct Table {

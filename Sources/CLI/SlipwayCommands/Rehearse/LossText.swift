@@ -1,5 +1,6 @@
 import ClusterModel
 import Planning
+import TerminalLayout
 
 /// Formats a loss forecast: one scenario in full, or the single points of failure among all of them.
 struct LossText {

@@ -2,6 +2,7 @@ import ClusterModel
 import Foundation
 import Operations
 import Planning
+import TerminalLayout
 
 /// Formats a cluster's status to fit one screen. Every list has a limit, and the machines get the remaining lines.
 struct StatusText {

@@ -4,6 +4,7 @@ import ClusterModel
 import Foundation
 import Operations
 import SpecFormat
+import TerminalLayout
 
 struct Doctor: AsyncParsableCommand {
     static let configuration = CommandConfiguration(

@@ -1,4 +1,5 @@
 import ClusterModel
+import TerminalLayout
 
 extension Diagnostic {
     /// The location: `FILE:LINE:COLUMN`, the flag, or the path.

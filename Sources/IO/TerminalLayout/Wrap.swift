@@ -1,3 +1,5 @@
+import ClusterModel
+
 /// Wraps text at spaces to at most `width` columns. Longer words aren't split, and neither are commands, because a wrapped command can't be
 /// copied. Continuation lines are indented by `indent` spaces. The first line begins at column `start`.
 public func wrap(_ text: String, width: Int, indent: Int = 0, start: Int = 0) -> String {
