@@ -61,7 +61,7 @@ public struct Rehearsal: Codable, Sendable, Equatable {
     /// Walks back from the last step to finish. Each predecessor is the step that let the current one start: its last dependency to finish,
     /// or a step that freed a slot for it.
     private static func criticalPath(_ plan: Plan, _ steps: [Step]) -> [String] {
-        let byID = Dictionary(steps.map { ($0.id, $0) }, uniquingKeysWith: { first, _ in first })
+        let byID = steps.keyed(by: \.id)
         let after = Dictionary(plan.steps.map { ($0.id, $0.after) }, uniquingKeysWith: { first, _ in first })
         func later(_ left: Step, _ right: Step) -> Bool { (left.end, left.id) < (right.end, right.id) }
         let byEnd = steps.sorted { later($0, $1) }

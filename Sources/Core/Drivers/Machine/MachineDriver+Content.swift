@@ -49,8 +49,7 @@ extension MachineDriver {
         let asked = context.run.now()
         let observed = try await login.run(ObservationScript.script, on: machine, state: state, doing: "reading its facts")
         let facts = try ObservationScript.facts(from: observed.text, role: input.role)
-        let isDue = CertificateRenewal.isDue(
-            facts.certificatesUntil, authorityUntil: secrets.caExpiry, now: context.run.now())
+        let isDue = CertificateRenewal.isDue(facts.certificatesUntil, authorityUntil: secrets.caExpiry, now: context.run.now())
         let answered = context.run.now()
         let outdated = try await refreshLiveSettings(on: machine, report: observed.text, state: state, context: context)
         let lacksAddress = outdated.contains(.floatingAddress)
@@ -87,8 +86,7 @@ extension MachineDriver {
     {
         let (machine, state, facts) = (delivery.machine, delivery.state, delivery.facts)
         let secrets = try delivery.secrets.including(input.settings.files)
-        let kept = try await keptCertificates(
-            content, facts: facts, secrets: secrets, on: machine, state: state, context: context)
+        let kept = try await keptCertificates(content, facts: facts, secrets: secrets, on: machine, state: state, context: context)
         let keptNames = Set(kept.map(\.name))
         let renewed = Set(content.certificates.filter(\.renewsItself).map(\.name))
         var expiries = kept.filter { !renewed.contains($0.name) }.compactMap { try? CertificateDates.notAfter(pem: $0.certificate) }

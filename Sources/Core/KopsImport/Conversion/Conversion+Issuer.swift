@@ -12,8 +12,7 @@ extension Conversion {
         aws.issuerStore = store
         ledger.record(
             field,
-            .changed(
-                "aws.issuerStore: the bucket must be in this region and public by its policy, and roles must trust the new issuer")
+            .changed("aws.issuerStore: the bucket must be in this region and public by its policy, and roles must trust the new issuer")
         )
         let provider = old["serviceAccountIssuerDiscovery.enableAWSOIDCProvider"]
         guard let isEnabled = provider.flag else { return }

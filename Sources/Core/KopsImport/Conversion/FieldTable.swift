@@ -48,8 +48,7 @@ enum FieldTable {
     }
 
     static let unknown = Verdict.lost("Slipway does not know this field: look up what it does in kops")
-    static let scaling = Verdict.lost(
-        "pools with min and max scale through the add-on autoscaler: set what you need in its flags")
+    static let scaling = Verdict.lost("pools with min and max scale through the add-on autoscaler: set what you need in its flags")
     private static let unread = Verdict.lost("the value cannot be used: check what the spec has in its place")
     private static let setting = Verdict.lost("the value cannot be used: if you need it, set it in components or in a group's kubelet")
     static let snapshots = Verdict.changed(

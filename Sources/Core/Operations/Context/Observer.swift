@@ -157,8 +157,7 @@ package struct Observer: Sendable {
         guard let machine else { return nil }
         do {
             let answer = try await login.attempt(DNSProbe.script(server), on: machine.name, state: state, timeout: timeout)
-            return DNSProbe.health(
-                from: answer.text, errors: answer.errorText, expected: state.desired.spec.network.apiServiceAddress)
+            return DNSProbe.health(from: answer.text, errors: answer.errorText, expected: state.desired.spec.network.apiServiceAddress)
         } catch {
             return APIHealth(status: .unreachable, details: [SlipwayError(wrapping: error, doing: "asking for a name").cause])
         }

@@ -52,8 +52,7 @@ extension ValidationReport {
         let remedy: Advice = "read its log on a control plane machine: \(slipway: "ssh \(cluster) MACHINE -- journalctl -u slipway-keeper")"
         guard let status else {
             guard isExpected else { return self }
-            return with(
-                condition: .keeper, summary: "none", problem: (cause: "the spec has a keeper, but none is running", remedy: remedy))
+            return with(condition: .keeper, summary: "none", problem: (cause: "the spec has a keeper, but none is running", remedy: remedy))
         }
         var problem: (cause: Advice, remedy: Advice)?
         var kind: Problem.Kind?

@@ -73,7 +73,7 @@ extension Phases {
             ? try await open.clients.observe(state, inspecting: inspection)
             : Observation(cloud: try await open.cloud.observe(state.identity))
         let records = Dictionary(seen.cloud.machines.map { ($0.name, $0) }) { $0.status == .terminated ? $1 : $0 }
-        let nodes = Dictionary(seen.cluster.nodes.map { ($0.name, $0) }) { first, _ in first }
+        let nodes = seen.cluster.nodes.keyed(by: \.name)
         var promises = promises
         for record in seen.cloud.machines where promises[record.name]?.status == nil {
             switch goal {

@@ -98,7 +98,7 @@ public struct PlanFile: Codable, Sendable, Equatable {
 
     /// Returns whether `now` contains only the remaining work of this partly applied plan.
     func isContinued(by now: PlanFile) -> Bool {
-        let steps = Dictionary(plan.steps.map { ($0.id, $0) }, uniquingKeysWith: { first, _ in first })
+        let steps = plan.steps.keyed(by: \.id)
         let things = Set(plan.steps.map(\.machineName))
         return [stored, desired].contains(now.stored)
             && now.plan.steps.allSatisfy { step in
@@ -121,8 +121,8 @@ public struct PlanFile: Codable, Sendable, Equatable {
     /// - Parameter now: a fresh plan, created with this plan's pods and budgets.
     func differences(from now: PlanFile) throws -> [String] {
         var lines = try changes(stored: now.stored, facts: now.facts)
-        let before = Dictionary(plan.steps.map { ($0.id, $0) }, uniquingKeysWith: { first, _ in first })
-        let after = Dictionary(now.plan.steps.map { ($0.id, $0) }, uniquingKeysWith: { first, _ in first })
+        let before = plan.steps.keyed(by: \.id)
+        let after = now.plan.steps.keyed(by: \.id)
         for step in plan.steps where after[step.id] == nil { lines.append("no longer to be done: \(step.id) (\(step.reason))") }
         for step in now.plan.steps {
             guard let old = before[step.id] else {

@@ -38,7 +38,7 @@ extension Cluster {
         let stored = state.desired.spec
         // The lines must stay as they were written. With their defaults filled in, the two specs would never be equal.
         let written: [HostSpec] = (stored.controlPlane.hosts ?? []) + stored.pools.flatMap { $0.hosts ?? [] }
-        let (listedBefore, listed) = (spec.listedHosts, Dictionary(written.map { ($0.address, $0) }) { first, _ in first })
+        let (listedBefore, listed) = (spec.listedHosts, written.keyed(by: \.address))
         let login = stored.cloud.hosts?.login ?? HostLogin()
         let hasNewLogin = login != spec.cloud.hosts?.login ?? HostLogin()
         let used = Set(state.machines.values.compactMap { $0.host?.address })

@@ -59,7 +59,7 @@ public struct Baseline: Codable, Sendable, Equatable {
         }
     }
 
-    public var byApplication: [Application: Entry] { Dictionary(entries.map { ($0.application, $0) }) { first, _ in first } }
+    public var byApplication: [Application: Entry] { entries.keyed(by: \.application) }
 
     /// Adds what a later plan of the same change begins with. That can only make the baseline stricter.
     public func including(_ later: Baseline?) -> Baseline {

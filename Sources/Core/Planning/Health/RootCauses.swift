@@ -56,7 +56,7 @@ struct RootCauses {
         readyNodes = observation.machines(where: \.isNodeReady)
         withoutEtcd = observation.machines(where: \.lacksEtcd)
         let allPods = findings.isEmpty ? [] : observation.cluster.workload?.pods ?? []
-        pods = Dictionary(allPods.map { ($0.title, $0) }, uniquingKeysWith: { first, _ in first })
+        pods = allPods.keyed(by: \.title)
         for (index, finding) in findings.enumerated().reversed() {
             byAddress[finding.address] = index
             byCondition[finding.condition, default: [:]][finding.address] = index

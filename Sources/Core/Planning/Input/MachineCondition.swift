@@ -104,7 +104,7 @@ extension Observation {
     /// - Parameter state: The machines to consider. Without it, they are all that were observed, and none counts as created.
     public func machines(of state: ClusterState? = nil, where passes: (MachineCondition) -> Bool) -> Set<String> {
         let records = Dictionary(cloud.machines.map { ($0.name, $0) }) { $0.status == .terminated ? $1 : $0 }
-        let nodes = Dictionary(cluster.nodes.map { ($0.name, $0) }, uniquingKeysWith: { first, _ in first })
+        let nodes = cluster.nodes.keyed(by: \.name)
         let names: Set<String> = state.map { Set($0.machines.keys) } ?? Set(records.keys).union(nodes.keys).union(hosts.keys)
         return names.filter { passes(MachineCondition(state?.machines[$0], record: records[$0], host: hosts[$0], node: nodes[$0])) }
     }

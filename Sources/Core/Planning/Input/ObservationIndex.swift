@@ -16,8 +16,8 @@ struct ObservationIndex: Sendable {
 
     init(_ observation: Observation) {
         etcdMembers = ControlPlaneMembers.known(observation)
-        machines = Dictionary(observation.cloud.machines.map { ($0.name, $0) }, uniquingKeysWith: { first, _ in first })
-        nodes = Dictionary(observation.cluster.nodes.map { ($0.name, $0) }, uniquingKeysWith: { first, _ in first })
+        machines = observation.cloud.machines.keyed(by: \.name)
+        nodes = observation.cluster.nodes.keyed(by: \.name)
         let onDisks = (observation.cluster.workload?.boundVolumes ?? []).filter(\.isOfMachine)
         volumeMachines = Set(onDisks.flatMap(\.nodes))
         fixedVolumeMachines = Set(onDisks.filter { $0.followsHost != true }.flatMap(\.nodes))

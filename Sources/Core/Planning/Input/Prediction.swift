@@ -21,8 +21,8 @@ public struct Prediction {
     public init(after plans: [Plan], towards desired: Cluster, state: ClusterState, seen: Observation) throws {
         self.state = state.refreshed(by: seen.cloud)
         observation = seen
-        records = Dictionary(seen.cloud.machines.map { ($0.name, $0) }, uniquingKeysWith: { first, _ in first })
-        nodes = Dictionary(seen.cluster.nodes.map { ($0.name, $0) }, uniquingKeysWith: { first, _ in first })
+        records = seen.cloud.machines.keyed(by: \.name)
+        nodes = seen.cluster.nodes.keyed(by: \.name)
         members = ControlPlaneMembers.known(seen) ?? []
         self.state.apply(.desired(desired))
         for plan in plans {

@@ -133,8 +133,8 @@ extension KeeperObservation {
     ///   - recoveryDigest: The digest of the stored spec and secrets. Only commands that apply a spec update the control plane's
     ///     recovery bundles, so the bundles show which spec was applied last.
     public init(_ state: ClusterState, seen: Observation, isRotating: Bool, recoveryDigest: String, scaleRequests: [KeeperRepair] = []) {
-        let records = Dictionary(seen.cloud.machines.map { ($0.name, $0) }, uniquingKeysWith: { first, _ in first })
-        let nodes = Dictionary(seen.cluster.nodes.map { ($0.name, $0) }, uniquingKeysWith: { first, _ in first })
+        let records = seen.cloud.machines.keyed(by: \.name)
+        let nodes = seen.cluster.nodes.keyed(by: \.name)
         let entries = state.machines.values.sorted { $0.name < $1.name }
         let members: [EtcdFacts.Member]? = ControlPlaneMembers.known(seen)
         func lacksEtcd(_ entry: MachineEntry) -> Bool {

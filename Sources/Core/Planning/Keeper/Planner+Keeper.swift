@@ -18,7 +18,7 @@ extension Planner {
             return own.contains(step.machineName)
         }
 
-        let others = Dictionary(plan.steps.filter { !isOwn($0) }.map { ($0.id, $0) }, uniquingKeysWith: { first, _ in first })
+        let others = plan.steps.filter { !isOwn($0) }.keyed(by: \.id)
         plan.steps.removeAll { !isOwn($0) }
         for index in plan.steps.indices {
             // These two steps only wait for changes to other machines, which are omitted.

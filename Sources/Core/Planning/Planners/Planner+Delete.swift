@@ -30,7 +30,7 @@ extension Planner {
         }
         let names = Set(observation.machines.map(\.name)).union(state.map { Set($0.machines.keys) } ?? [])
         var deleted: [String?] = [marked]
-        let records = Dictionary(observation.machines.map { ($0.name, $0) }, uniquingKeysWith: { first, _ in first })
+        let records = observation.machines.keyed(by: \.name)
         for name in names.sorted() {
             let record = records[name]
             deleted.append(

@@ -10,7 +10,7 @@ extension StateRebuild {
         let entries = state.machines.values.filter { $0.host != nil }.sorted { $0.name < $1.name }
         let byRange = Dictionary(grouping: entries, by: \.podCIDR)
         let byAddress = Dictionary(grouping: entries, by: \.address)
-        let byName = Dictionary(nodes.map { ($0.name, $0) }, uniquingKeysWith: { first, _ in first })
+        let byName = nodes.keyed(by: \.name)
         var pools: [IPv4Address: String] = [:]
         for pool in spec.poolNames { for host in spec.hosts(of: pool) ?? [] { pools[host.address] = pool } }
 

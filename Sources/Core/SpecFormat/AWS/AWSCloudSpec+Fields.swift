@@ -25,8 +25,7 @@ extension AWSCloudSpec {
         SpecField(
             "natGateways", \.natGateways, .choice("number of NAT gateways"), "How many NAT gateways private subnets have. Default: perZone."
         ),
-        SpecField(
-            "bastionType", \.bastionType, .text, "Instance type of the bastion used to log in to private machines. Absent: none."),
+        SpecField("bastionType", \.bastionType, .text, "Instance type of the bastion used to log in to private machines. Absent: none."),
         SpecField(
             "image", \.image, .image, without: "Debian, the newest when a machine is created",
             "ami-ID, ssm:PARAMETER, or OWNER/NAME. Absent: Debian 13, or the release that the cluster was created with."),
@@ -63,8 +62,7 @@ extension AWSCloudSpec {
         SpecField("sshPrefixLists", \.sshPrefixLists, .lines, "The id of a managed prefix list that may reach SSH."),
         SpecField(
             "issuerStore", \.issuerStore, .text, "A publicly readable s3://BUCKET/PREFIX. Turns on IAM roles for pods. Absent: none."),
-        SpecField(
-            "issuerURL", \.issuerURL, .text, "A custom issuer URL for IAM roles for pods. Absent: the URL of issuerStore."),
+        SpecField("issuerURL", \.issuerURL, .text, "A custom issuer URL for IAM roles for pods. Absent: the URL of issuerStore."),
     ]
 }
 

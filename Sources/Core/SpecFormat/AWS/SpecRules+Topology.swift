@@ -37,8 +37,7 @@ extension SpecRules {
         }
         guard let subnets = aws.subnets else {
             if aws.isPrivate, aws.publicSubnets != nil {
-                error(
-                    .publicSubnets, "existing public subnets require existing subnets for the machines", "set subnets, or leave it out")
+                error(.publicSubnets, "existing public subnets require existing subnets for the machines", "set subnets, or leave it out")
             }
             return
         }

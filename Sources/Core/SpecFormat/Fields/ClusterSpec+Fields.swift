@@ -198,8 +198,7 @@ extension UserSpec {
     fileprivate static func fields(of kind: String, _ example: Advice) -> [SpecField<UserSpec>] {
         [
             SpecField("name", \.name, .text, required: "name: \(example)", "The \(kind), as the API's audit log shows it."),
-            SpecField(
-                "role", \.role, .choice("role"), "What they may do in all namespaces. Default: \(UserSpec(name: "").role.rawValue)."),
+            SpecField("role", \.role, .choice("role"), "What they may do in all namespaces. Default: \(UserSpec(name: "").role.rawValue)."),
         ]
     }
 }
@@ -266,8 +265,7 @@ extension ImageSpec {
 
 extension BackupSpec {
     fileprivate static let fields: [SpecField<BackupSpec>] = [
-        SpecField(
-            "every", \.every, .duration, "The interval between etcd snapshots. Default: \(BackupSpec().every)."),
+        SpecField("every", \.every, .duration, "The interval between etcd snapshots. Default: \(BackupSpec().every)."),
         SpecField(
             "keep", \.keep, .integer(from: 1), "How many etcd snapshots each control plane machine keeps. Default: \(BackupSpec().keep)."),
         SpecField(

@@ -108,8 +108,7 @@ extension SpecValueFormat where Value == [IPv4CIDR] {
 }
 
 extension SpecValueFormat where Value == KubernetesVersion {
-    static let version = value(
-        like: "^v?[0-9]+\\.[0-9]+\\.[0-9]+$", parse: { KubernetesVersion($0) }, explain: SpecTextProblem.version)
+    static let version = value(like: "^v?[0-9]+\\.[0-9]+\\.[0-9]+$", parse: { KubernetesVersion($0) }, explain: SpecTextProblem.version)
 }
 
 extension SpecValueFormat where Value == Seconds {

@@ -149,8 +149,7 @@ struct SpecReader {
         guard let first = seen.updateValue(key, forKey: name) else { return true }
         seen[name] = first
         let where_ = first.map { ", first on line \(layers.ownNumber(of: $0.line))" } ?? ""
-        report(
-            path, "\(TerminalText.quoted(name)) is given twice\(where_)", suggestion: "keep one of them", at: key, unreadable: false)
+        report(path, "\(TerminalText.quoted(name)) is given twice\(where_)", suggestion: "keep one of them", at: key, unreadable: false)
         return false
     }
 
@@ -257,8 +256,7 @@ struct SpecReader {
         }
         let text = scalar.string
         guard scalar.style == .plain else {
-            wrongType(
-                entry, expected: "a whole number", suggestion: Int(text).map { "write \($0) without quotes" })
+            wrongType(entry, expected: "a whole number", suggestion: Int(text).map { "write \($0) without quotes" })
             return nil
         }
         refuseTag(scalar.tag, "tag:yaml.org,2002:int", entry)

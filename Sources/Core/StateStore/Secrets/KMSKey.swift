@@ -25,8 +25,7 @@ public final class KMSKey: Sendable {
     /// - Parameter environment: The source of credentials, region and endpoint; nil for the process's environment.
     /// - Throws: `.usage` if the name is invalid.
     public convenience init(_ name: String, environment: [String: String]? = nil, context: RunContext = .live) throws {
-        try self.init(
-            name, source: KMSDataKeys(environment: environment ?? ProcessInfo.processInfo.environment, context: context))
+        try self.init(name, source: KMSDataKeys(environment: environment ?? ProcessInfo.processInfo.environment, context: context))
     }
 
     init(_ name: String, source: any DataKeys) throws {

@@ -98,7 +98,7 @@ extension ClusterSpec {
 
     /// All hosts in the spec, by address.
     public var listedHosts: [IPv4Address: HostSpec] {
-        Dictionary(poolNames.flatMap { hosts(of: $0) ?? [] }.map { ($0.address, $0) }, uniquingKeysWith: { first, _ in first })
+        poolNames.flatMap { hosts(of: $0) ?? [] }.keyed(by: \.address)
     }
 
     public func withLoginDefaults(_ host: HostSpec) -> HostSpec {

@@ -7,7 +7,7 @@ public struct PoolHosts: Sendable {
     public init?(_ pool: String, of spec: ClusterSpec) {
         guard let lines = spec.hosts(of: pool) else { return nil }
         self.lines = lines
-        byAddress = Dictionary(lines.map { ($0.address, $0) }, uniquingKeysWith: { first, _ in first })
+        byAddress = lines.keyed(by: \.address)
     }
 
     /// Whether the machine's host is still listed, with the same zone and addresses.

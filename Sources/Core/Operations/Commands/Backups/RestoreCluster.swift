@@ -42,8 +42,7 @@ public struct RestoreCluster: Sendable {
             let secrets = try await context.secretsIfCreated(of: state, doing: "planning the restore")
             let machines = try await ControlPlaneMachines(admitting: state, secrets: secrets, context: context)
             // This plan adds the other members and starts everything else. Only then is it known which nodes the backup brought back.
-            var run = PlanRun(
-                command: .restore, planners: [{ open, desired, _ in try await open.plan(desired, intent: .restore) }])
+            var run = PlanRun(command: .restore, planners: [{ open, desired, _ in try await open.plan(desired, intent: .restore) }])
             let progress = try await RestoreProgress(state.restoring, asked: original?.record.id ?? brought?.id ?? wanted, machines)
             var found: LocatedBackup?
             if case .inPlace(let entry) = progress {

@@ -103,8 +103,7 @@ public struct CreateCluster: Sendable {
 
     private func store(_ cluster: Cluster, in session: any StateSession) async throws {
         guard let state = await session.state else {
-            try await session.create(
-                ClusterState(lineage: UUID().uuidString.lowercased(), uid: context.run.randomHex(8), desired: cluster))
+            try await session.create(ClusterState(lineage: UUID().uuidString.lowercased(), uid: context.run.randomHex(8), desired: cluster))
             return
         }
         let differences = SpecDiff.differences(old: state.desired, new: cluster)

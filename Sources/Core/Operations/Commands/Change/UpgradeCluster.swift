@@ -79,8 +79,7 @@ public struct UpgradeCluster: Sendable {
         // An upgrade that has begun is finished first.
         let target = try await context.store.notes(of: state).upgradeTarget
         let isMixed = running == nil && (state.isBetweenReleases || target == now)
-        let source = try context.infrastructure(state.place).assets(
-            options.assets ?? state.desired.spec.assets.source, .host)
+        let source = try context.infrastructure(state.place).assets(options.assets ?? state.desired.spec.assets.source, .host)
         func newest(ofMinor minor: Int) async throws -> KubernetesVersion? {
             try await RunContext.waiting { try await source.newestVersion(ofMinor: minor) }
         }

@@ -90,8 +90,8 @@ extension Inspect {
     ///   - records: nil if the cloud couldn't be queried.
     ///   - list: nil if the API couldn't be queried.
     static func machines(of state: ClusterState, records: [MachineRecord]?, nodes list: NodeList?) -> [MachineSummary] {
-        let recordsByName = Dictionary((records ?? []).map { ($0.name, $0) }, uniquingKeysWith: { first, _ in first })
-        let nodes = Dictionary((list?.nodes ?? []).map { ($0.name, $0) }, uniquingKeysWith: { first, _ in first })
+        let recordsByName = (records ?? []).keyed(by: \.name)
+        let nodes = (list?.nodes ?? []).keyed(by: \.name)
         let rollReasons = state.rollReasons
         let known = state.machines.values.map { entry in
             var machine = MachineSummary(entry, record: recordsByName[entry.name])

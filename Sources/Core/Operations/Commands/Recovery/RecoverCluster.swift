@@ -152,8 +152,7 @@ public struct RecoverCluster: Sendable {
             in: context.store)
         var text = "rebuilt the state of cluster \(name): \(rebuilt.state.machines.count) machines by their tags"
         let taken = [isBundleNewer ? "the spec" : nil, stored?.versionID == secrets.versionID ? nil : "the secrets"].compactMap(\.self)
-            .joined(
-                separator: " and ")
+            .joined(separator: " and ")
         if !taken.isEmpty { text += ", \(taken) from its control plane" }
         if !isBundleNewer { text += ", the spec as \(given == nil ? "it was stored" : "given")" }
         if isSpecLost { text += "; a newer spec was applied and is lost, so check the next plan before you apply it" }

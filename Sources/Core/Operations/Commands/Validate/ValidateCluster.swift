@@ -54,8 +54,7 @@ public struct ValidateCluster: Sendable {
             let known = try await clients.secretsCache.existing()
             let desired = try await (spec ?? state.desired).resolved(as: state.desired).versioningSecretFiles(with: known)
                 .renderingManifests(with: known, stored: state.desired)
-            let content = try DesiredContent(
-                desired: desired, state: state, secretsVersion: known?.versionID, digests: context.digests)
+            let content = try DesiredContent(desired: desired, state: state, secretsVersion: known?.versionID, digests: context.digests)
             let notes = try await context.store.notes(of: state)
             let changes = SpecDiff.differences(old: notes.appliedSpec ?? state.desired, new: desired)
             var report = Validation.report(

@@ -54,7 +54,7 @@ public struct OutageForecast {
         unready = input.pods.filter { !$0.isReady }.byApplication
         let serving = seen.machines(where: \.runsPods)
         let working = seen.cluster.nodes.filter { serving.contains($0.name) }
-        let nodes = Dictionary(working.map { ($0.name, $0) }, uniquingKeysWith: { first, _ in first })
+        let nodes = working.keyed(by: \.name)
         self.nodes = nodes
         pods = (seen.cluster.workload?.pods ?? []).filter { nodes[$0.node ?? ""] != nil }
         drains = Dictionary(

@@ -229,8 +229,7 @@ struct RollForecast {
             case .refuse(let why, let flag): warnings.append("pod \(pod.title) on \(node): \(why); the drain needs \(flag)")
             }
         }
-        let jobs = Set(
-            moving.filter { !$0.isEnding && $0.belongsToJob }.map { "\($0.namespace)/\($0.controller?.name ?? "")" })
+        let jobs = Set(moving.filter { !$0.isEnding && $0.belongsToJob }.map { "\($0.namespace)/\($0.controller?.name ?? "")" })
         for job in jobs.sorted() {
             warnings.append("Job \(job) loses its pod on \(node), and fails if that exceeds its backoffLimit")
         }

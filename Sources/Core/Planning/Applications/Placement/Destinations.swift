@@ -38,7 +38,7 @@ struct Destinations {
     private var cache: [Key: Choice] = [:]
 
     init(after plan: Plan, seen: Observation) {
-        let observed = Dictionary(seen.cluster.nodes.map { ($0.name, $0) }, uniquingKeysWith: { first, _ in first })
+        let observed = seen.cluster.nodes.keyed(by: \.name)
         let designs = plan.admissions
         let deleted = plan.targets(of: .deleteNode).subtracting(designs.keys)
         let stopped = Set(seen.cloud.machines.filter { $0.status != .running }.map(\.name))
@@ -76,7 +76,7 @@ struct Destinations {
     /// Gives the new and resized nodes their resources and architecture. A running node of the same pool and type is the best model.
     /// Otherwise the type's nominal size is, which is a little more than a real machine has.
     mutating func equip(_ input: ForecastInput) {
-        let changed = Dictionary(input.changedMachines.map { ($0.name, $0) }, uniquingKeysWith: { first, _ in first })
+        let changed = input.changedMachines.keyed(by: \.name)
         let samples = input.samples
         for (index, node) in nodes.enumerated() {
             guard let machine = changed[node.model.name] ?? input.state.machines[node.model.name]?.design else { continue }

@@ -65,7 +65,7 @@ struct RollLayout {
     }
 
     private mutating func addTurns(_ input: ForecastInput) {
-        let observed = Dictionary(input.seen.cluster.nodes.map { ($0.name, $0) }, uniquingKeysWith: { first, _ in first })
+        let observed = input.seen.cluster.nodes.keyed(by: \.name)
         let byPlace = Dictionary(nodes.enumerated().map { ($1.place, $0) }, uniquingKeysWith: { first, _ in first })
         let replacements = Dictionary(input.plan.newMachines.map { ($0.replaces, $0.name) }, uniquingKeysWith: { first, _ in first })
         for step in input.plan.steps where step.action.name == .drainNode {

@@ -32,8 +32,7 @@ struct ControlPlaneRemoval {
     }
 
     func leaveEtcd(_ name: String, after: [String], reason: Reason) -> String {
-        builder.add(
-            Address(.etcd, name), .etcd(.leaveEtcd), after: after, tokens: [.etcdMembership], guards: [.etcdQuorum], reason: reason)
+        builder.add(Address(.etcd, name), .etcd(.leaveEtcd), after: after, tokens: [.etcdMembership], guards: [.etcdQuorum], reason: reason)
     }
 
     /// Cordons and drains the machine's node, if it has one.

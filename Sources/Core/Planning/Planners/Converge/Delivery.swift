@@ -49,8 +49,7 @@ struct Delivery {
                 ? !differs && renewal != nil
                     ? renewal ?? Reason("certificates")
                     : Reason("content", old: unseen ? Reason.unknownValue : facts?.specDigest.map(\.abbreviated), new: digest.abbreviated)
-                : Reason(
-                    "content", old: "missing or \(Reason.damage): \(damaged.joined(separator: ", "))\(rerun)", new: digest.abbreviated)
+                : Reason("content", old: "missing or \(Reason.damage): \(damaged.joined(separator: ", "))\(rerun)", new: digest.abbreviated)
             done.append(
                 builder.add(
                     host, .machine(.installContent(specDigest: digest)), after: (isNew ? [connected] : done) + turn,

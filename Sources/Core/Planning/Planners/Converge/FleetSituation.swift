@@ -37,7 +37,7 @@ final class FleetSituation {
         workers = machines.filter { $0.design.role == .worker && !$0.isSilentWorker }
         silentWorkers = machines.filter(\.isSilentWorker)
         all = controlPlane + workers
-        situations = Dictionary(all.map { ($0.design.name, $0) }, uniquingKeysWith: { first, _ in first })
+        situations = all.keyed(by: \.design.name)
         var summaries: [String: [String: String]] = [:]
         for machine in machines where summaries[machine.design.pool] == nil {
             summaries[machine.design.pool] = NodeSettings(of: machine.design, in: spec).summary

@@ -14,8 +14,7 @@ struct RecoveryBundleSteps {
             let last = [Action.Name.installContent, .connect].map { Step.id(host, $0) }.first { builder.contains($0) }
             let after = last.map { [$0] } ?? nodes.prepared.steps(of: machine, or: network.prerequisites)
             let unseen = machine.lacksFacts && machine.entry?.providerID != nil
-            keep(
-                on: machine.design.name, old: unseen ? Reason.unknownValue : machine.facts?.recoveryKit.map(\.abbreviated), after: after)
+            keep(on: machine.design.name, old: unseen ? Reason.unknownValue : machine.facts?.recoveryKit.map(\.abbreviated), after: after)
         }
     }
 

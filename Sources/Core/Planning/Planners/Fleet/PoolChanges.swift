@@ -294,7 +294,7 @@ struct PoolChanges {
     /// Chooses one machine to remove from each pair of a machine and its replacement. An autoscaled pool counts a pair as one, so removing
     /// a third machine instead would shrink it permanently.
     private static func oneOfEachPair(in members: [Member], scope: ChangeScope) -> [Member] {
-        var left: [String: Member] = Dictionary(members.map { ($0.entry.design.name, $0) }, uniquingKeysWith: { first, _ in first })
+        var left: [String: Member] = members.keyed(by: \.entry.design.name)
         var victims: [Member] = []
         for successor in members {
             guard let name = successor.entry.design.replaces, let old = left[name] else { continue }
