@@ -39,6 +39,13 @@ public struct KeeperStatus: Codable, Sendable, Equatable {
     /// Returns whether the keeper has missed three heartbeats.
     public func isSilent(at now: Date) -> Bool { now.timeIntervalSince(time) > 3 * Self.heartbeat }
 
+    /// Returns the status if it applies to this cluster. A keeper removed from `spec.keeper` loses access to the store before it can sign
+    /// off, so its stale status is ignored.
+    func ifApplicable(_ state: ClusterState, at now: Date) -> KeeperStatus? {
+        let wasRemoved: Bool = isOfSpec == true && state.desired.spec.keeper == nil && isSilent(at: now)
+        return uid == state.uid && !wasRemoved ? self : nil
+    }
+
     public var advice: Advice { Advice(text: detail, commands: commands ?? []) }
     var text: Advice { detail.isEmpty ? "\(phase.rawValue)" : "\(phase.rawValue): \(advice)" }
     var who: String { "\(keeper.who) (process \(keeper.pid))" }
