@@ -6,12 +6,13 @@ extension Redactor {
     private static let publicNames = ["token", Tag.token]
 
     /// Returns a copy of the value with every string in it redacted.
-    public func redact<Value: Codable>(value: Value) throws -> Value {
-        try JSONDecoder().decode(Value.self, from: Data(redact(json: Array(JSONEncoder().encode(value)))))
+    /// - Parameter fixed: the members whose values begin with a word of Slipway's, which must decode even if a secret equals that word.
+    public func redact<Value: Codable>(value: Value, fixed: Set<String> = []) throws -> Value {
+        try JSONDecoder().decode(Value.self, from: Data(redact(json: Array(JSONEncoder().encode(value)), fixed: fixed)))
     }
 
     /// Redacts each string of a JSON document separately, so the result is still valid and its numbers keep their precision.
-    public func redact(json: [UInt8]) throws -> [UInt8] {
+    public func redact(json: [UInt8], fixed: Set<String> = []) throws -> [UInt8] {
         let decoder = JSONDecoder()
         let encoder = JSONEncoder()
         encoder.outputFormatting = .withoutEscapingSlashes
@@ -25,8 +26,10 @@ extension Redactor {
             let separator = json[position..<range.lowerBound]
             let isMemberValue = separator.elementsEqual(":".utf8) || separator.elementsEqual(" : ".utf8)
             let isSecret = isMemberValue && !Self.publicNames.contains(previous) && patterns.isSecret(name: previous, value: text)
-            let redacted = isSecret ? Self.marker : cache[text] ?? redact(text)
-            if !isSecret { cache[text] = redacted }
+            let word = isMemberValue && fixed.contains(previous) ? text.prefix { $0 != "/" } : ""
+            let rest = String(text.dropFirst(word.count))
+            let redacted = isSecret ? Self.marker : word + (cache[rest] ?? redact(rest))
+            if !isSecret, word.isEmpty { cache[text] = redacted }
             result += separator
             if redacted == text { result += json[range] } else { result += try encoder.encode(redacted) }
             (position, previous) = (range.upperBound, text)

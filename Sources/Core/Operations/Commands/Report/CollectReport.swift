@@ -105,7 +105,7 @@ public struct CollectReport: Sendable {
         }
         observation = observation.map { redactor.keepSafeValues(of: $0) }
         report.observation = try observation.map { try redactor.redact(json: Self.json($0)) }
-        report.validation = try validation.map { try redactor.redact(value: $0) }
+        report.validation = try validation.map { try redactor.redact(value: $0, fixed: ["name", "condition", "address"]) }
         report.machines = ReportedMachine.all(in: state, observation: observation, validation: report.validation)
         return observation
     }

@@ -8,6 +8,13 @@ extension ClusterState {
 
     /// Returns the command that prints the end of a unit's log.
     public func log(of unit: NodeService, on machine: String) -> Advice { ssh(machine, "journalctl -u \(unit.rawValue) -n 50") }
+
+    /// Returns what to do if Services don't work on a machine.
+    public func serviceAdvice(on machine: String) -> Advice {
+        if desired.spec.network.runsKubeProxy { return "restart kube-proxy: \(ssh(machine, "systemctl restart kube-proxy"))" }
+        return "kube-proxy is off, so check that the pod network replaces it, and runs on this node: "
+            + "\(kubectl) get pods --all-namespaces --field-selector spec.nodeName=\(machine)"
+    }
 }
 
 extension Advice {
