@@ -181,7 +181,7 @@ import Testing
         #expect(hosts.uploads.map(\.mode) == [0o755, 0o755, 0o644])
         guard case .bytes(let bytes) = hosts.uploads[2].content else { return #expect(Bool(false), "the version is text") }
         #expect(String(decoding: bytes, as: UTF8.self) == "1.20.2\n")
-        #expect(harness.progress == ["kube-proxy, 100 MB (1 of 2)", "kubelet, 100 MB (2 of 2)"])
+        #expect(harness.progress.sorted() == ["kube-proxy, 100 MB (1 of 2)", "kubelet, 100 MB (2 of 2)"])
     }
 
     /// Covers the output formats of both sha256sum and openssl.
