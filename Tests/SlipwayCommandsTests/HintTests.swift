@@ -22,6 +22,7 @@ import Testing
         ("\(slipway: "ssh demo m -- journalctl -u etcd"); then wait", "slipway ssh demo m STORE -- journalctl -u etcd; then wait"),
         ("\(slipway: "validate cluster demo") says why", "slipway validate cluster demo STORE says why"),
         ("start one: \(slipway: "serve demo --yes")", "start one: slipway serve demo --yes STORE"),
+        ("\(slipway: "validate demo")", "slipway validate demo STORE"),
         ("\(slipway: "validate hosts -f FILE")", "slipway validate hosts FILES STORE"),
         ("\(slipway: "replace -f -") < edits", "slipway replace -f - STORE < edits"),
         ("\(slipway: "rolling-update cluster demo", isPreparation: true)", "slipway rolling-update cluster demo STORE"),

@@ -49,7 +49,7 @@ struct Invocation: Sendable {
             guard command.words.first == "slipway" else { return }
             var own = Array(command.words.prefix { $0 != "--" })
             let remote = command.words.dropFirst(own.count)
-            let path = CommandPath(Array(own.dropFirst()))
+            let path = CommandPath(ImpliedSubcommand.inserted(in: Array(own.dropFirst())))
             guard let verb = path.words.first else { return }
             let lacking = Self.options(of: path, missingFrom: own)
             if let index = own.firstRange(of: ["-f", "FILE"]), !files.isEmpty, !files.contains("-") {
