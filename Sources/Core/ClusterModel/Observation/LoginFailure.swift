@@ -1,7 +1,7 @@
 /// The reason that a machine couldn't be inspected. It is encoded as its text.
 public struct LoginFailure: TextCodable, ExpressibleByStringInterpolation, Sendable, Equatable {
     public var text: String
-    /// What to do about a failure that won't clear by itself, such as a changed host key.
+    /// The hint of the login's error, if that error is permanent, as with a changed host key. Nil if a retry may succeed.
     @Transient public var advice: Advice?
 
     public init(text: String) { self.text = text }

@@ -10,7 +10,7 @@ public struct Advice: Sendable {
         public var words: [String]
         /// Whether it prepares for the change in the user's spec file, and would be refused too if it included that change.
         public var isPreparation = false
-        /// The text that introduces it, if the advice is complete without both.
+        /// The words before an optional command, such as "; see: ". `omitting` drops them with it. Nil for a required command.
         var lead: String?
 
         var text: String { "\(lead ?? "")\(ShellCommand(words))" }
