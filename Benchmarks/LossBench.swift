@@ -45,7 +45,7 @@ enum LossBench {
                 input.hardware[name] = Hardware(type: InstanceType(name: name, cpus: 8, memoryMiB: 32768), architecture: .amd64)
             }
             var outages = 0
-            let time = shortest(of: 1) { outages = OutageForecast.outages(input).count }
+            let time = shortest(of: 1) { outages = OutageForecast.result(for: input).outages.count }
             Row(
                 what: "forecast of a resize at \(workers) workers, \(outages) outages", value: seconds(time),
                 peer: previous.map { "\($0.workers) workers \(seconds($0.seconds))" } ?? "", ratio: previous.map { time / $0.seconds },

@@ -52,14 +52,14 @@ struct ResizeTests {
     private func rerunAfterKill(_ cluster: TwoZoneCluster) async throws {
         try await cluster.kubectl("create", "configmap", "solo")
         let solo = try await deploy(
-            "solo", replicas: 1, pod: ["nodeSelector: {slipway.dev/pool: other}"], container: "envFrom: [{configMapRef: {name: solo}}]",
+            "solo", kind: "StatefulSet", replicas: 1, pod: ["nodeSelector: {slipway.dev/pool: other}"],
+            container: "envFrom: [{configMapRef: {name: solo}}]",
             in: cluster)
-        let original = try await solo.list().map(\.name)
         let machine = try unwrap(try await cluster.workers().first { $0.contains("-other-") }, "the pool has no machine")
         try await cluster.kubectl("delete", "configmap", "solo")
         try await set(["other.instanceType=local.small"], in: cluster)
         _ = try await solo.run("rolling-update", keeping: 0) { program, pods in
-            if program.isRunning, pods.contains(where: { !original.contains($0.name) }) { program.send(SIGKILL) }
+            if program.isRunning, !pods.contains(where: \.isReady) { program.send(SIGKILL) }
         }
 
         // Left alone, the rerun would wait five minutes. A second signal would end it without saving.
@@ -71,7 +71,7 @@ struct ResizeTests {
         }.expect(75).expectErrors(contain: "default/solo")
         try check(try await cluster.workers().contains(machine), "the rerun deleted \(machine) while its application was down")
         let report = try await cluster.store.slipway("validate", "cluster", Self.name, "-o", "json").expect(2).output
-        try check(report.contains("0 of 1 pods of Deployment default/solo"), "validate doesn't name the application:\n\(report)")
+        try check(report.contains("0 of 1 pods of StatefulSet default/solo"), "validate doesn't name the application:\n\(report)")
 
         try await cluster.kubectl("create", "configmap", "solo")
         try await solo.run("rolling-update", keeping: 0).expect(0)

@@ -241,6 +241,9 @@ private struct SimulatedAPI: ClusterAccess {
         try await reading("volumes") { $0.boundVolumes ?? [] }
     }
 
+    /// Simulated Deployments have no rollouts. The rig tests those with the real controller.
+    func patch(path: String, _ patch: JSONValue) async throws { throw Simulator.unknown("a patch of \(path)") }
+
     func rewrite(path: String) async throws { try await changing("rewrite \(path)") { _ in } }
 
     /// Returns an object with a simulated status: workloads are ready and Jobs are complete as soon as they exist.

@@ -10,7 +10,9 @@ import Testing
     }
 
     private func status(_ pods: PodObservation...) -> ApplicationStatus {
-        var status = ApplicationStatus(needs: Availability(of: Application(namespace: "shop", kind: "Deployment", name: "web"), wanted: 3))
+        var status = ApplicationStatus(
+            needs: Availability(of: Application(namespace: "shop", kind: "Deployment", name: "web"), wanted: 3),
+            policy: RolloutPolicy(of: Application(namespace: "shop", kind: "Deployment", name: "web"), controller: nil))
         status.pods = pods
         return status
     }

@@ -36,7 +36,7 @@ import Testing
     }
 
     private func verdicts(_ input: ForecastInput) -> [String] {
-        OutageForecast.outages(input).map { "\($0.cause.rawValue) \($0.needsConsent ? "refusal" : "warning")" }
+        OutageForecast.result(for: input).outages.map { "\($0.cause.rawValue) \($0.needsConsent ? "refusal" : "warning")" }
     }
 
     @Test func podFitsUpToTheAllocatableMemory() throws {
@@ -79,7 +79,7 @@ import Testing
         input.seen.cluster.nodes.append(NodeObservation(name: "elsewhere"))
         input.seen.cluster.workload?.pods[0].node = "elsewhere"
         #expect(verdicts(input) == ["blocked warning"])
-        #expect(OutageForecast.outages(input).first?.explanation.hasSuffix("web-1 is on elsewhere, which is down") == true)
+        #expect(OutageForecast.result(for: input).outages.first?.explanation.hasSuffix("web-1 is on elsewhere, which is down") == true)
     }
 
     @Test func renamedPoolIsComparedWithItsPredecessor() throws {

@@ -20,6 +20,8 @@ struct RigAPI: ClusterAccess {
         try await real.pods(namespace: namespace, labels: labels).map(onFastClock)
     }
     func disruptionBudgets() async throws -> [DisruptionBudget] { try await real.disruptionBudgets() }
+    func disruptionBudgets(namespace: String) async throws -> [DisruptionBudget] { try await real.disruptionBudgets(namespace: namespace) }
+    func patch(path: String, _ patch: JSONValue) async throws { try await real.patch(path: path, patch) }
     func evict(_ pod: PodObservation) async throws -> EvictionResult { try await real.evict(pod) }
     func deletePod(_ pod: PodObservation) async throws { try await real.deletePod(pod) }
     func boundVolumes(among nodes: [NodeObservation]) async throws -> [BoundVolume] { try await real.boundVolumes(among: nodes) }

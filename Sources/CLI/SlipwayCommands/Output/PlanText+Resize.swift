@@ -2,9 +2,16 @@ import ClusterModel
 import TerminalLayout
 
 extension PlanText {
-    /// Returns the table of machines, and how full each resized pool gets.
+    /// Returns the table of machines, how full each resized pool gets, and the Deployments that the plan writes to.
     /// - Parameter isBrief: whether to show only the first machines, each on one line.
-    func resize(isBrief: Bool) -> [String] { turns(isBrief: isBrief) + (plan.pools ?? []).flatMap(usage) }
+    func resize(isBrief: Bool) -> [String] { turns(isBrief: isBrief) + (plan.pools ?? []).flatMap(usage) + rollouts(isBrief: isBrief) }
+
+    private func rollouts(isBrief: Bool) -> [String] {
+        guard let all = plan.startsFirst else { return [] }
+        let shown = all.prefix(isBrief ? 10 : .max).map { "\($0.namespace)/\($0.name)" }
+        let names = shown.joined(separator: ", ") + (shown.count < all.count ? " and \(all.count - shown.count) more" : "")
+        return [wrap("Deployments with one replica get a rollout, which starts the new pod first: \(names)", width: page.textWidth)]
+    }
 
     private func turns(isBrief: Bool) -> [String] {
         guard let all = plan.turns else { return [] }

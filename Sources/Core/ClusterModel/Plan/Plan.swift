@@ -36,6 +36,8 @@ public struct Plan: Codable, Sendable, Equatable {
     public var location: String?
     /// The applications that the plan takes down, going by the pods at planning time. Nil if there are none.
     public var outages: [Outage]?
+    /// The Deployments with one replica that start a new pod before they lose the old one. Nil if there are none.
+    public var startsFirst: [Application]?
     /// The machines that are replaced, changed in place or removed, in each pool's order. Nil if there are none.
     public var turns: [MachineTurn]?
     /// The pools that are drained for another size. Nil if there are none.
@@ -47,7 +49,7 @@ public struct Plan: Codable, Sendable, Equatable {
 
     private enum CodingKeys: String, CodingKey {
         case formatVersion, intent, cluster, steps, tokens, warnings, notes, deletesVolumes, needsRoll, givesHostsBack, networkSummary
-        case deferrals, forecast, opensTheWay, location, outages, turns, pools, consents, limits
+        case deferrals, forecast, opensTheWay, location, outages, startsFirst, turns, pools, consents, limits
     }
 
     public init(

@@ -16,6 +16,7 @@ public protocol ClusterAccess: Sendable {
     /// Returns the pods that are bound to a node, in all namespaces. An empty name lists the pods that have no node yet.
     func pods(onNode node: String) async throws -> [PodObservation]
     func disruptionBudgets() async throws -> [DisruptionBudget]
+    func disruptionBudgets(namespace: String) async throws -> [DisruptionBudget]
     /// Requests the eviction of exactly this pod, once. Throws only if there is no response, or for an error that `EvictionResult` doesn't
     /// cover.
     func evict(_ pod: PodObservation) async throws -> EvictionResult
@@ -24,6 +25,9 @@ public protocol ClusterAccess: Sendable {
     /// Applies a strategic merge patch to a node. Returns nil if the node doesn't exist.
     @discardableResult
     func patchNode(_ name: String, _ patch: JSONValue) async throws -> NodeObservation?
+    /// Applies a JSON merge patch to the object at an API path, if it exists. The patched fields get a field manager of their own, so
+    /// that `apply` leaves them alone.
+    func patch(path: String, _ patch: JSONValue) async throws
     /// Deletes a node, if it exists.
     func deleteNode(_ name: String) async throws
     /// Applies any object by forced server-side apply, with the field manager `slipway`. The API version, kind, name and namespace come
@@ -71,6 +75,11 @@ extension ClusterAccess {
     /// The default, for implementations in which listing a namespace is cheap.
     public func pods(namespace: String, labels: [String: String]) async throws -> [PodObservation] {
         try await pods(namespace: namespace).filter { LabelSelector(matchLabels: labels).matches($0.labels) }
+    }
+
+    /// The default, for implementations in which listing all budgets is cheap.
+    public func disruptionBudgets(namespace: String) async throws -> [DisruptionBudget] {
+        try await disruptionBudgets().filter { $0.namespace == namespace }
     }
 }
 

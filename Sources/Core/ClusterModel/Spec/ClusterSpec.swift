@@ -401,27 +401,6 @@ extension Taint: CustomStringConvertible {
     }
 }
 
-/// Rolling update settings for a pool.
-public struct UpdateSpec: Codable, Sendable, Equatable {
-    /// The extra machines that a rolling update may create, as a count or a percentage.
-    public var maxSurge: CountOrPercent
-    /// The machines that may be unavailable during a rolling update, as a count or a percentage.
-    public var maxUnavailable: CountOrPercent
-    /// How long a drain may take.
-    public var drainTimeout: Seconds
-    @OmittedIfDefault public var strategy: UpdateStrategy
-
-    public init(
-        maxSurge: CountOrPercent = .count(1), maxUnavailable: CountOrPercent = .count(0), drainTimeout: Seconds = Seconds(900),
-        strategy: UpdateStrategy = .replace
-    ) {
-        self.maxSurge = maxSurge
-        self.maxUnavailable = maxUnavailable
-        self.drainTimeout = drainTimeout
-        self.strategy = strategy
-    }
-}
-
 /// The provider of the pod network.
 public enum PodNetworkProvider: String, Codable, Sendable, CaseIterable {
     /// Slipway's own network: a bridge on each machine, and routes between them.

@@ -5,6 +5,8 @@ public struct DisruptionBudget: Codable, Sendable, Equatable {
     public var selector: LabelSelector
     /// The number of pods that may be evicted right now.
     public var disruptionsAllowed: Int
+    /// True if it would allow no eviction even while an application with one replica has a second ready pod.
+    @Transient public var forbidsReplacement: Bool?
 
     public init(namespace: String, name: String, selector: LabelSelector, disruptionsAllowed: Int) {
         self.namespace = namespace

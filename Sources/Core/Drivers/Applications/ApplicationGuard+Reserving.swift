@@ -23,11 +23,11 @@ extension ApplicationGuard {
         let isReserved = try await wait.until("checking that applications keep a ready pod", givesUp: isForced) {
             let statuses = try await read(groups.mapValues(\.count), wait)
             let found: ApplicationWait.Obstacle? = state.withLock { state in
-                if let obstacle = obstacle(to: action, statuses, on: node, in: state) { return obstacle }
+                if let obstacle = obstacle(to: action, statuses, wait, in: state) { return obstacle }
                 for status in statuses { state.ledger.reserve(groups[status.application] ?? [], status, on: node) }
                 if action != .drain { state.inStep.insert(node) }
                 if action == .restart { state.restarting[node] = Set(groups.keys) }
-                if action == .drain, needsRoom(statuses, on: node, in: state) { state.needsRoom = node }
+                if action == .drain, needsRoom(statuses, wait, in: state) { state.needsRoom = node }
                 return nil
             }
             return try await addressing(found, wait)
@@ -35,8 +35,10 @@ extension ApplicationGuard {
         if !isReserved { wait.context.warn("\(node): an application may lose its last ready pod, because of --force-drain") }
     }
 
-    private func obstacle(to action: Action, _ statuses: [ApplicationStatus], on node: String, in state: State) -> ApplicationWait.Obstacle?
-    {
+    private func obstacle(
+        to action: Action, _ statuses: [ApplicationStatus], _ wait: ApplicationWait, in state: State
+    ) -> ApplicationWait.Obstacle? {
+        let node = wait.node
         // Reservations last until pods are ready, and those pods may need this node's kubelet.
         let ignoresHolders = state.ledger.nodesWithoutKubelet.contains(node)
         for status in statuses {
@@ -59,16 +61,17 @@ extension ApplicationGuard {
             }
         }
         guard action == .drain, let other = state.needsRoom, other != node, !state.failed.contains(other),
-            needsRoom(statuses, on: node, in: state)
+            needsRoom(statuses, wait, in: state)
         else { return nil }
         return .turn(state.change, "\(other) is moving its pods first")
     }
 
-    private func needsRoom(_ statuses: [ApplicationStatus], on node: String, in state: State) -> Bool {
-        !returnPoints.removed.contains(node)
+    private func needsRoom(_ statuses: [ApplicationStatus], _ wait: ApplicationWait, in state: State) -> Bool {
+        !returnPoints.removed.contains(wait.node)
             && statuses.contains { status in
-                state.ledger.isLast(status, on: node)
-                    || status.needs.losesOneAtATime && (status.pods ?? []).count(where: { $0.node == node }) > 1
+                let own = (status.pods ?? []).filter { $0.node == wait.node }
+                return state.ledger.isLast(status, on: wait.node) || status.needs.losesOneAtATime && own.count > 1
+                    || own.contains { startsFirst($0, status, wait) }
             }
     }
 
@@ -99,7 +102,9 @@ extension ApplicationGuard {
     /// Splits the pods into those that may be evicted now, and those that their applications can't do without yet.
     func evictable(
         among due: [PodObservation], _ wait: ApplicationWait
-    ) async throws -> (allowed: [PodObservation], held: [(pod: PodObservation, obstacle: ApplicationWait.Obstacle)]) {
+    ) async throws -> (
+        allowed: [PodObservation], held: [(pod: PodObservation, obstacle: ApplicationWait.Obstacle)], statuses: [ApplicationStatus]
+    ) {
         let node = wait.node
         let groups = state.withLock { state in due.filter(state.ledger.mayServe) }.guarded
         let statuses = try await read(groups.mapValues(\.count), wait)
@@ -130,7 +135,7 @@ extension ApplicationGuard {
         }
         for (index, item) in held.enumerated() { held[index].obstacle = try await addressing(item.obstacle, wait) ?? item.obstacle }
         let kept = Set(held.map { $0.pod.uid })
-        return (due.filter { !kept.contains($0.uid) }, held)
+        return (due.filter { !kept.contains($0.uid) }, held, statuses)
     }
 
     /// Waits until the pods that a drain has left on the node may be stopped with it.

@@ -37,6 +37,8 @@ package final class ApplicationGuard: Sendable {
         var undrained: [String: Set<Application>]
         /// For each node without kubelet, the UIDs of the pods that its applications had before the first eviction.
         var earlierPods: [String: [Application: Set<String>]] = [:]
+        /// The applications for which this run has begun a rollout.
+        var rolledOut: Set<Application> = []
         /// Requested, and replaced, whenever a reservation or a restart ends.
         var change = Interrupt()
     }
@@ -55,6 +57,9 @@ package final class ApplicationGuard: Sendable {
     let isForced: Bool
     /// The outages that can't be avoided. The preview has shown them.
     let announced: [Application: Outage]
+    /// The applications whose only pod the preview has announced to be evicted.
+    private let evictedFirst: Set<Application>
+    private let onlyEvicts: Bool
     let state: Mutex<State>
 
     /// Returns nil if the user has waived the guard, or if the plan takes the cluster down on purpose.
@@ -71,11 +76,13 @@ package final class ApplicationGuard: Sendable {
             (plan.outages ?? []).filter { [.noOtherNode, .nowhereToGo].contains($0.cause) && !$0.needsConsent }
                 .map { ($0.application, $0) },
             uniquingKeysWith: { first, _ in first })
+        evictedFirst = Set((plan.outages ?? []).filter { $0.cause == .singleReplica }.map(\.application))
+        onlyEvicts = drain.onlyEvicts == true
         let known = Set((seen?.cloud.machines ?? []).map(\.name)).union(plan.targets(of: .deleteMachine))
         let withoutKubelet = servingNodes.intersection(machines(where: \.lacksKubelet))
         harmed = HarmedApplications(baseline, pods: seen?.cluster.workload?.pods)
         reachedMachines = machines { $0.power == .running && $0.login == .works }
-        workingNodes = servingNodes.intersection(reachedMachines).subtracting(withoutKubelet)
+        workingNodes = servingNodes.intersection(machines(where: \.isWorking))
         begunNodes = Set(nodes.filter { $0.annotations[DesiredNode.cordonAnnotation] != nil }.map(\.name))
         allowedDisruptions = seen?.cluster.workload?.allowedDisruptions ?? [:]
         let ledger = PodLedger(
@@ -103,6 +110,19 @@ package final class ApplicationGuard: Sendable {
     func recordRestarted(_ node: String) { change { $0.restarting[node] = nil } }
 
     func isAnnounced(_ application: Application, on node: String) -> Bool { announced[application]?.nodes.contains(node) == true }
+
+    /// Returns whether the application has a single pod, which may stay on the node until it is known to work elsewhere.
+    func protectsSinglePod(of status: ApplicationStatus, on node: String) -> Bool {
+        status.wanted == 1 && !status.application.isDaemonSet && !onlyEvicts && workingNodes.contains(node)
+            && announced[status.application] == nil
+    }
+
+    /// Returns whether a rollout replaces the pod, unless a disruption budget forbids that. A rollout that the user has begun since the
+    /// preview is waited for.
+    func startsFirst(_ pod: PodObservation, _ status: ApplicationStatus, _ wait: ApplicationWait) -> Bool {
+        protectsSinglePod(of: status, on: wait.node) && !evictedFirst.contains(status.application) && wait.uses(\.startFirst)
+            && [nil, .unfinished].contains(status.policy.obstacle(toReplacing: pod, budgets: []))
+    }
 
     /// Changes the state, and wakes the steps that wait for their turn if that may have come.
     func change<Value>(_ body: (inout State) -> Value) -> Value {

@@ -7,6 +7,7 @@ package struct ApplicationStatus: Sendable {
     private static let listedPods = 32
 
     package var needs: Availability
+    package let policy: RolloutPolicy
     /// True for a custom resource that doesn't say how many pods it wants. Then it seems to want those that it has.
     var isCountGuessed = false
     /// The `nodeName` in the controller's pod template. A pod doesn't show whether that or the scheduler chose its node.
@@ -14,7 +15,7 @@ package struct ApplicationStatus: Sendable {
     /// The reasons why pods that Kubernetes calls ready are listed here as unready, by UID.
     var doubts: [String: String] = [:]
     /// The pods that haven't finished, or nil if so many are ready that they weren't listed.
-    var pods: [PodObservation]?
+    package var pods: [PodObservation]?
     /// The controller's count of ready pods, which lags behind the pods.
     var reportedReady = 0
     /// A pod that can't become ready because its node is down. The guard sets it when it has to wait for the application.
@@ -31,8 +32,8 @@ package struct ApplicationStatus: Sendable {
     /// Returns nil if the application no longer exists, or if the user has exempted it.
     /// - Parameter discounting: the number of ready pods that the caller is about to end, or has just ended.
     package static func read(_ application: Application, discounting: Int = 0, from cluster: any ClusterAccess) async throws -> Self? {
-        var status = Self(needs: Availability(of: application, wanted: 0))
         let owner = try await cluster.owner(of: application)
+        var status = Self(needs: Availability(of: application, wanted: 0), policy: RolloutPolicy(of: application, controller: owner))
         guard owner?["metadata"]?["annotations"]?[Application.exemptionAnnotation]?.text != "true" else { return nil }
         var labels: [String: String] = [:]
         if application.path != nil {
@@ -79,9 +80,10 @@ package struct ApplicationStatus: Sendable {
         let pod = unreadyPod
         if let stuckPod, pod == nil || pod?.uid == stuckPod.uid { return problem }
         let (kind, name) = pod.map { ("Pod", $0.name) } ?? (controller?.kind ?? application.kind, controller?.name ?? application.name)
-        // A pod keeps its events about scheduling after it has found a node.
+        // A pod keeps its events about scheduling after it has found a node. Kubelet follows a pull's cause with a bare error code.
         let event = (try? await cluster.events(kind: kind, name: name))?.last {
             $0.hasPrefix("Warning ") && (pod?.node == nil || !$0.hasPrefix("Warning FailedScheduling"))
+                && !["Error: ErrImagePull", "Error: ImagePullBackOff"].contains(where: $0.hasSuffix)
         }
         let reported: String? = event.map { String($0.dropFirst("Warning ".count)) } ?? pod?.waiting ?? pod?.details?.unschedulable
         let reason = (doubts[pod?.uid ?? ""] ?? reported).map { ": \(TerminalText.clean($0))" }

@@ -38,6 +38,8 @@ struct ApplicationWait: Sendable {
     /// The seconds for which the API may be down, for example while its only server restarts.
     var outageTimeout = 120.0
 
+    func uses(_ setting: KeyPath<UpdateSpec, Bool?>) -> Bool { state.desired.spec.uses(setting, on: state.machines[node]) }
+
     /// Repeats `check` until it finds no obstacle.
     /// - Parameter givesUp: whether to return false after the drain's timeout, instead of throwing after the guard's own.
     /// - Throws: `.refused` if the obstacle stays.

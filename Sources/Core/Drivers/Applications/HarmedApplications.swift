@@ -6,7 +6,7 @@ import Synchronization
 /// preempted them. Until they recover, no further node is drained and no machine is deleted.
 final class HarmedApplications: Sendable {
     let entries: [Application: Baseline.Entry]
-    private let baseline: Baseline?
+    let baseline: Baseline?
     private let suspects: Mutex<Set<Application>>
     private let lowestPriority: Int
     private let mayPreempt = Mutex(false)
@@ -52,12 +52,19 @@ final class HarmedApplications: Sendable {
                     .pods($0.status, $0.problem, isProgressing: false)
                 }
             }
-        } catch var error as SlipwayError where error.code == .refused {
-            if let back = baseline?.commandTakingBack(wait.state.desired) {
-                error.hint = "\(error.hint ?? ""); to go back, first run: \(back)"
-            }
-            throw error
+        } catch let error as SlipwayError where error.code == .refused {
+            throw error.addingWayBack(to: baseline, from: wait.state)
         }
+    }
+}
+
+extension SlipwayError {
+    /// Adds the command that takes a resize back to the hint, if there is one.
+    func addingWayBack(to baseline: Baseline?, from state: ClusterState) -> SlipwayError {
+        guard let back = baseline?.commandTakingBack(state.desired) else { return self }
+        var error = self
+        error.hint = "\(hint ?? ""); to go back, first run: \(back)"
+        return error
     }
 }
 

@@ -67,7 +67,7 @@ extension ClusterDriver {
     ) async throws -> StepOutcome {
         do {
             if options.deletesVolumes != true { try await refuseVolumes(on: name, cluster: cluster) }
-            let wait = ApplicationWait(node: name, state: state, cluster: cluster, context: context, kubelets: kubelets)
+            let wait = ApplicationWait(node: name, state: state, cluster: cluster, context: context, kubelets: kubelets, drain: options)
             try await waitUntilPodsCanMove(from: wait, options)
             // A control plane node waits later, when it is removed from the API endpoint.
             let isExcludedFromLoadBalancers =

@@ -14,6 +14,21 @@ extension ClusterDriver {
     func evict(
         from wait: ApplicationWait, _ options: DrainOptions, where isEvicted: @Sendable (PodObservation) -> Bool = { _ in true }
     ) async throws -> Bool {
+        var singlePods = applications.map { SinglePods($0, wait) }
+        do {
+            let hasKubelet = try await evict(from: wait, options, singlePods: &singlePods, where: isEvicted)
+            await singlePods?.cleanUp()
+            return hasKubelet
+        } catch  where (error as? SlipwayError)?.retry != .transient {
+            await singlePods?.cleanUp()
+            throw error
+        }
+    }
+
+    private func evict(
+        from wait: ApplicationWait, _ options: DrainOptions, singlePods: inout SinglePods?,
+        where isEvicted: @Sendable (PodObservation) -> Bool
+    ) async throws -> Bool {
         let (name, cluster, context) = (wait.node, wait.cluster, wait.context)
         let lines = ProgressOnChange(context.progress)
         let start = context.run.now()
@@ -46,7 +61,11 @@ extension ClusterDriver {
                     return drain.hasKubelet
                 case .wait: break
                 case .evict(let due):
-                    let (allowed, held) = (snapshot.isReady ? try await applications?.evictable(among: due, wait) : nil) ?? (due, [])
+                    let (spared, held, statuses) =
+                        (snapshot.isReady ? try await applications?.evictable(among: due, wait) : nil) ?? (due, [], [])
+                    if snapshot.isReady { try await singlePods?.prepare(spared, statuses: statuses) }
+                    let kept = snapshot.isReady ? singlePods?.kept ?? [:] : [:]
+                    let allowed = spared.filter { kept[$0.uid] == nil }
                     if snapshot.isCordoned, allowed.contains(where: \.toleratesCordon) {
                         _ = try await taint(name, cluster: cluster, context: context)
                     }
@@ -59,6 +78,7 @@ extension ClusterDriver {
                         // The members of a StatefulSet leave in turn, and each gets the whole time.
                         heldSince[pod.application] = nil
                     }
+                    for pod in spared { if let reason = kept[pod.uid] { drain.hold(pod, because: reason, now: now) } }
                     for (pod, obstacle) in held {
                         // If the other pods can't be evicted, their obstacle is the one to report.
                         if let other = answers.first(where: { $0.0.application == pod.application && ![.accepted, .gone].contains($0.1) }) {
@@ -72,6 +92,7 @@ extension ClusterDriver {
                         try await wait.refuseIfOverdue(obstacle, doing: "draining the node", waited: now.timeIntervalSince(since))
                     }
                 case .delete(let pods):
+                    await singlePods?.cleanUp()
                     for pod in pods { context.progress("\(pod.title) can't be evicted: deleting it, because of --force-drain") }
                     _ = try await pods.concurrentMap { pod in
                         try await RetryingAccess(access: cluster, run: context.run).delete(pod.reference)
@@ -94,7 +115,8 @@ extension ClusterDriver {
                 let (progress, now) = (drain.progress(snapshot.pods), context.run.now())
                 lines.report(progress)
                 // The guard explains the pods that it holds, and a terminating pod needs no explanation.
-                if heldSince.isEmpty, snapshot.pods.contains(where: { !$0.isEnding && DrainVerdict($0, options: options) != .leave }) {
+                let unexplained = pods.filter { !$0.isEnding && singlePods?.kept[$0.uid] == nil }
+                if heldSince.isEmpty, unexplained.contains(where: { DrainVerdict($0, options: options) != .leave }) {
                     let wayOut = left == 0 ? "--drain-timeout gives a Job more time" : "with --force-drain, it then deletes the pod"
                     await wait.explain(
                         name, waited: now.timeIntervalSince(start), left: drain.deadline.timeIntervalSince(now), wayOut: wayOut

@@ -64,20 +64,27 @@ extension Phases {
             plan = current
         } else {
             var outages = current?.outages ?? []
+            var startsFirst = current?.startsFirst ?? []
             if !returning.isEmpty {
                 let known = (first.outages ?? []) + outages
-                outages = try await expectedOutages(of: [first] + later, returning: returning).map { expected in
+                let effects = try await expectedEffects(of: [first] + later, returning: returning)
+                startsFirst = effects.startsFirst
+                outages = effects.outages.map { expected in
                     known.first { $0.application == expected.application && $0.cause == expected.cause } ?? expected
                 }
                 if predicted != nil, let note = Self.note(onMachinesCreatedBy: later) { plan.notes = (first.notes ?? []) + [note] }
             }
             outages.removeAll { first.outages?.contains($0) == true }
             if !outages.isEmpty { plan.outages = (first.outages ?? []) + outages }
+            if !startsFirst.isEmpty { plan.startsFirst = Set(startsFirst).union(first.startsFirst ?? []).sorted() }
             plan.pools = current?.pools ?? first.pools
             plan.consents = first.consents ?? current?.consents
             if isRollPhase, all.count > own.count {
                 let known = Set(first.warnings)
-                plan.warnings += (later.last?.warnings ?? []).filter { !known.contains($0) }
+                // A predicted plan has no forecast, so it lacks the warnings about budgets.
+                let seen = try await open.lastObservation()
+                let budgets = predicted == nil ? [] : current.map { Planner.warnings(onBudgetsBlocking: $0, seen: seen) } ?? []
+                plan.warnings += ((later.last?.warnings ?? []) + budgets).filter { !known.contains($0) }
             }
         }
         let shown = plan.disruptionsByMachine
@@ -99,11 +106,11 @@ extension Phases {
         return "the later phases create \(kinds.joined(separator: ", "))"
     }
 
-    private func expectedOutages(of plans: [Plan], returning: Set<String>) async throws -> [Outage] {
+    private func expectedEffects(of plans: [Plan], returning: Set<String>) async throws -> OutageForecast.Result {
         let (seen, state) = (try await open.lastObservation(), try await open.session.known())
         guard var input = ForecastInput(phases: plans, returning: returning, seen: seen, state: state, spec: desired.spec, drain: run.drain)
-        else { return [] }
-        return try await open.outages(completing: &input, state: state.refreshed(by: seen.cloud))
+        else { return OutageForecast.Result() }
+        return try await open.forecast(completing: &input, state: state.refreshed(by: seen.cloud))
     }
 
     /// Plans what follows a phase, each plan against what the earlier ones leave. Returns nil if the observation doesn't allow that.
@@ -133,7 +140,7 @@ extension Phases {
         let stopped = Set(try await open.lastObservation().cloud.machines.filter { $0.status == .stopped }.map(\.name))
         if isRollPhase, !stopped.isEmpty {
             // An earlier phase starts these machines. If an outage remains after all, the roll is refused when its turn comes.
-            let remaining = Set(try await expectedOutages(of: [plan], returning: stopped).filter(\.needsConsent).map(\.application))
+            let remaining = Set(try await expectedEffects(of: [plan], returning: stopped).outages.filter(\.needsConsent).map(\.application))
             plan.outages?.removeAll { !remaining.contains($0.application) }
         }
         try await enforce(PlanCheck.losses, on: plan)

@@ -9,7 +9,10 @@ extension ClusterSession {
         var plan = plan
         let state = try await session.known()
         var input = ForecastInput(plan, seen: seen, state: state, spec: desired.spec, drain: drain)
-        let outages = try await outages(completing: &input, state: state.refreshed(by: seen.cloud))
+        let forecast = try await forecast(completing: &input, state: state.refreshed(by: seen.cloud))
+        let outages = forecast.outages
+        plan.startsFirst = forecast.startsFirst.isEmpty ? nil : forecast.startsFirst
+        plan.warnings += Planner.warnings(onBudgetsBlocking: plan, seen: seen)
         let stranded = Set(outages.filter { $0.cause == .nowhereToGo }.map { "\($0.application.namespace)/\($0.application.name)" })
         let disrupted = plan.targets(of: .drainNode).union(plan.disruptions.map(\.machine))
         // A narrow command keeps only some of its planner's steps.
@@ -44,8 +47,8 @@ extension ClusterSession {
             .map { "\($0.problem); no further node is drained, and no machine deleted, until that is fixed" }
     }
 
-    /// Reads the instance types and the controllers that the forecast depends on, and returns its outages.
-    func outages(completing input: inout ForecastInput, state: ClusterState) async throws -> [Outage] {
+    /// Reads the instance types and the controllers that the forecast depends on, and returns its result.
+    func forecast(completing input: inout ForecastInput, state: ClusterState) async throws -> OutageForecast.Result {
         // A repair mustn't depend on the cloud's catalog. The plan of a resize warns if a size is unknown.
         input.hardware = (try? await cloud.hardware(of: input.unknownTypes)) ?? [:]
         var unread = input.applicationsToRead
@@ -53,13 +56,14 @@ extension ClusterSession {
             let statuses = try await unread.concurrentMap(atOnce: 8) { try await ApplicationStatus.read($0, from: clusterAccess(state)) }
             for (application, status) in zip(unread, statuses) {
                 if let status { input.needs[application] = status.needs } else { input.exempt.insert(application) }
+                if let status { input.add(status.policy, of: application, pods: status.pods ?? []) }
                 if let node = status?.templateNode { input.pin(application, to: node) }
             }
-            let outages = OutageForecast.outages(input)
+            let result = OutageForecast.result(for: input)
             // Only the controller shows whether the user has exempted an application.
-            let doubtful = outages.filter { $0.needsConsent && $0.cause != .limit || [.noRoom, .blocked].contains($0.cause) }
+            let doubtful = result.outages.filter { $0.needsConsent && $0.cause != .limit || [.noRoom, .blocked].contains($0.cause) }
             unread = Set(doubtful.map(\.application)).subtracting(input.needs.keys).subtracting(input.exempt).sorted()
-            if unread.isEmpty { return outages }
+            if unread.isEmpty { return result }
         }
     }
 }

@@ -19,6 +19,7 @@ struct FencedCluster: ClusterAccess {
     }
     func pods(onNode node: String) async throws -> [PodObservation] { try await base.pods(onNode: node) }
     func disruptionBudgets() async throws -> [DisruptionBudget] { try await base.disruptionBudgets() }
+    func disruptionBudgets(namespace: String) async throws -> [DisruptionBudget] { try await base.disruptionBudgets(namespace: namespace) }
     func boundVolumes(among nodes: [NodeObservation]) async throws -> [BoundVolume] { try await base.boundVolumes(among: nodes) }
     func names(of kind: ObjectKind, label: String) async throws -> Set<String>? { try await base.names(of: kind, label: label) }
     func forecast(applying object: JSONValue) async throws -> ApplyForecast { try await base.forecast(applying: object) }
@@ -41,6 +42,9 @@ struct FencedCluster: ClusterAccess {
     @discardableResult
     func patchNode(_ name: String, _ patch: JSONValue) async throws -> NodeObservation? {
         try await fence.acting(for: Self.call) { try await base.patchNode(name, patch) }
+    }
+    func patch(path: String, _ patch: JSONValue) async throws {
+        try await fence.acting(for: Self.call) { try await base.patch(path: path, patch) }
     }
     func deleteNode(_ name: String) async throws {
         try await fence.acting(for: Self.call) { try await base.deleteNode(name) }

@@ -117,7 +117,7 @@ public struct ApplyPlan: Sendable {
     public func callAsFunction(
         _ file: PlanFile, opensToWorld: Bool = false, yes: Bool, preview: @Sendable (Plan) -> Void
     ) async throws -> OperationResult {
-        let (digest, drain) = (try file.digest, file.drain ?? DrainOverrides())
+        let (digest, drain) = (try file.digest, file.overrides)
         let desired = try await context.openSecretFiles(file.secretFiles, into: file.desired)
         // Planning again needs the objects of new charts. They are never encoded, so the file's digest stays the same.
         var withContent = file
@@ -158,7 +158,7 @@ public struct ApplyPlan: Sendable {
         // Apply only the plan that was reviewed, not any follow-up plan.
         guard before == nil else { return Plan(intent: file.plan.intent, cluster: file.plan.cluster, steps: []) }
         let now = try await planned(
-            towards: file.desired, by: open, drain: file.drain ?? DrainOverrides(), advice: .some(file.facts.cluster.workload))
+            towards: file.desired, by: open, drain: file.overrides, advice: .some(file.facts.cluster.workload))
         let isBegun = try await open.session.known().begunPlan == file.digest
         let started = await open.memory.startedPlan
         func refusal(_ cause: String) -> SlipwayError {
@@ -178,6 +178,7 @@ public struct ApplyPlan: Sendable {
         guard differences.isEmpty else { throw refusal(file.staleness(differences, stored: now.stored, serial: now.serial)) }
         var plan = file.plan
         (plan.outages, plan.pools, plan.consents) = (now.plan.outages, now.plan.pools, now.plan.consents)
+        plan.startsFirst = now.plan.startsFirst
         return plan
     }
 }

@@ -40,6 +40,15 @@ public struct PlanFile: Codable, Sendable, Equatable {
     public var options: [String]?
     /// The URL of the store that the plan was created in.
     public var store: String?
+    /// True if drains may do more for a single pod than evict it. The plans of earlier releases lack this key.
+    var preparesSinglePods: Bool?
+
+    /// The options that the plan is applied with.
+    var overrides: DrainOverrides {
+        var overrides = drain ?? DrainOverrides()
+        overrides.onlyEvicts = preparesSinglePods != true
+        return overrides
+    }
 
     /// - Parameter facts: the observation that the planner used.
     init(state: ClusterState, desired: Cluster, facts: Observation, plan: Plan, drain: DrainOverrides) throws {
@@ -54,6 +63,7 @@ public struct PlanFile: Codable, Sendable, Equatable {
         self.desired = desired
         self.plan = plan
         self.drain = drain == DrainOverrides() ? nil : drain
+        preparesSinglePods = true
     }
 
     /// Returns the file as JSON with sorted keys.

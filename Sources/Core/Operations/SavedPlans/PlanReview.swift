@@ -50,7 +50,7 @@ extension ClusterSession {
             review.isFinished = started?.isFinished == true || review.progress.isFinished
         } else {
             var facts = try await observe()
-            _ = try await plan(file.desired, drain: file.drain ?? DrainOverrides(), observation: facts) { input in
+            _ = try await plan(file.desired, drain: file.overrides, observation: facts) { input in
                 facts = input.observation
                 return Plan(intent: .repair, cluster: state.identity, steps: [])
             }

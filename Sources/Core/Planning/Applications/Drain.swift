@@ -95,7 +95,7 @@ public struct Drain: Sendable {
         // Evicting a replacement that came back despite the cordon would only bring another. It ends with the machine.
         going.removeAll { !known.contains($0.uid) && $0.application.map(mayReturn.contains) == true }
         known.formUnion(going.map(\.uid))
-        for pod in going where pod.isEnding && evictedAt[pod.uid] == nil { evictedAt[pod.uid] = now }
+        for pod in going where pod.isEnding && evictedAt[pod.uid] == nil { (evictedAt[pod.uid], blocked[pod.uid]) = (now, nil) }
         silentSince = nodeIsReady ? nil : silentSince ?? now
         if let silentSince {
             going.removeAll { pod in

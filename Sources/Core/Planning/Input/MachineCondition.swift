@@ -63,6 +63,9 @@ public struct MachineCondition: Sendable, Equatable {
     /// Whether the machine does its job, which for a bastion is only to run.
     public var isInService: Bool { role.isNodeRole ? runsPods : power == .running }
 
+    /// Whether the node is ready, and its login and kubelet work. Draining any other node is a repair.
+    public var isWorking: Bool { runsPods && login == .works && !lacksKubelet }
+
     /// Whether a drain can expect kubelet not to terminate pods.
     public var isKubeletKnownDown: Bool { lacksKubelet || hasNode && !isNodeReady }
 

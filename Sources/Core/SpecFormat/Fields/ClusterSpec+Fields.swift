@@ -162,6 +162,9 @@ extension UpdateSpec {
             "Machines created beyond the count while rolling."),
         SpecField("maxUnavailable", \.maxUnavailable, .countOrPercent, "Machines that may be missing while rolling."),
         SpecField("drainTimeout", \.drainTimeout, .duration, "How long a drain may take, for example 15m."),
+        SpecField(
+            "startFirst", \.startFirst, .flag,
+            "Whether a Deployment with one replica starts a new pod before a drain ends it. Default: true."),
     ]
 }
 

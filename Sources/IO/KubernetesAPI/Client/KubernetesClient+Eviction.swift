@@ -10,14 +10,20 @@ extension KubernetesClient {
         }
     }
 
+    public func disruptionBudgets() async throws -> [DisruptionBudget] { try await disruptionBudgets(scope: "") }
+
+    public func disruptionBudgets(namespace: String) async throws -> [DisruptionBudget] {
+        try await disruptionBudgets(scope: "/namespaces/\(namespace.percentEncoded)")
+    }
+
     /// Lists the budgets from `policy/v1`, falling back to `policy/v1beta1`.
-    public func disruptionBudgets() async throws -> [DisruptionBudget] {
+    private func disruptionBudgets(scope: String) async throws -> [DisruptionBudget] {
         try await reporting("listing the disruption budgets") {
             for version in Self.policyVersions {
                 let reference = ObjectReference(apiVersion: version, kind: "PodDisruptionBudget")
                 guard let resource = try await resource(of: reference) else { continue }
-                return try await list(DisruptionBudgetObject.self, at: "\(try APIPath.group(of: version))/\(resource.name)").map(
-                    \.observation)
+                let path = "\(try APIPath.group(of: version))\(scope)/\(resource.name)"
+                return try await list(DisruptionBudgetObject.self, at: path).map(\.observation)
             }
             return []
         }
@@ -78,7 +84,11 @@ extension KubernetesClient {
 
 /// The fields of a `PodDisruptionBudget` that Slipway reads, in either API version.
 struct DisruptionBudgetObject: Decodable, Sendable {
-    struct Spec: Decodable, Sendable { var selector: LabelSelector? }
+    struct Spec: Decodable, Sendable {
+        var selector: LabelSelector?
+        var minAvailable: JSONValue?
+        var maxUnavailable: JSONValue?
+    }
     struct Status: Decodable, Sendable { var disruptionsAllowed: Int? }
 
     var metadata: ObjectMetadata
@@ -86,8 +96,10 @@ struct DisruptionBudgetObject: Decodable, Sendable {
     var status: Status?
 
     var observation: DisruptionBudget {
-        DisruptionBudget(
+        var budget = DisruptionBudget(
             namespace: metadata.namespace ?? "", name: metadata.name, selector: spec?.selector ?? LabelSelector(),
             disruptionsAllowed: status?.disruptionsAllowed ?? 0)
+        budget.forbidsReplacement = spec?.maxUnavailable == 0 || spec?.maxUnavailable == "0%" || spec?.minAvailable?.number ?? 0 > 1
+        return budget
     }
 }

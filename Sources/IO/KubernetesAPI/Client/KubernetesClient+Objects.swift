@@ -25,6 +25,15 @@ extension KubernetesClient {
         }
     }
 
+    public func patch(path: String, _ patch: JSONValue) async throws {
+        try await reporting("changing \(path)") {
+            var request = try APIRequest(target: "\(path)?fieldManager=\(Self.fieldManager)-drain")
+            request.method = .patch
+            request.body = .init(type: "application/merge-patch+json", bytes: try patch.canonicalBytes())
+            _ = try await unlessMissing { try await send(request) }
+        }
+    }
+
     public func removeFinalizers(of object: JSONValue) async throws {
         try await reporting("removing the finalizers of \(ObjectReference.title(of: object))") {
             var metadata: [String: JSONValue] = ["finalizers": .null]

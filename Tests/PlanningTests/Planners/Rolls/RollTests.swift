@@ -309,7 +309,7 @@ import Testing
         let notes = try #require(plan.notes).joined(separator: "\n")
         #expect(notes.contains("1 of 1 machines replaced; instanceType: local.small -> local.medium"))
         #expect(plan.turns == [MachineTurn(machine: "demo-nodes-a-1", successor: "demo-nodes-a-2", applications: ["shop/web"])])
-        let warnings = plan.warnings.joined(separator: "\n")
+        let warnings = (plan.warnings + Planner.warnings(onBudgetsBlocking: plan, seen: model.observation)).joined(separator: "\n")
         #expect(warnings.contains("PodDisruptionBudget shop/web allows no eviction right now: web-1 on demo-nodes-a-1"))
         #expect(
             warnings.contains("pod shop/bare on demo-nodes-a-1: no controller will re-create it; the drain needs --delete-unmanaged-pods"))

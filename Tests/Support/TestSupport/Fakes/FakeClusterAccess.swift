@@ -56,6 +56,7 @@ public final class FakeClusterAccess: ClusterAccess {
     public func nodeChanges(since version: String?) async throws -> NodeChanges? { NodeChanges(version: nil, changed: try await nodes()) }
     public func pods(namespace: String?) async throws -> [PodObservation] { try await logged("pods", stubs.pods)(namespace) }
 
+    public func patch(path: String, _ patch: JSONValue) async throws { throw UnexpectedCall("api.patch \(path)") }
     public func pods(onNode node: String) async throws -> [PodObservation] { try await logged("pods on \(node)", stubs.podsOnNode)(node) }
     public func disruptionBudgets() async throws -> [DisruptionBudget] {
         try await logged("disruptionBudgets", stubs.disruptionBudgets)()

@@ -14,6 +14,7 @@ extension ForecastInput {
         }
         whole.steps = earlier + whole.steps
         self.init(whole, seen: seen.reviving(returning, of: state), state: state, spec: spec, drain: drain)
+        self.returning = returning
     }
 }
 

@@ -15,6 +15,10 @@ public struct ForecastInput: Sendable {
     public var exempt: Set<Application> = []
     /// The applications whose pod templates name a node.
     private(set) var pinned: Set<Application> = []
+    /// The rollout policies of the applications whose controllers were read.
+    private(set) var policies: [Application: RolloutPolicy] = [:]
+    /// The machines that are down, and that an earlier phase brings back.
+    var returning: Set<String> = []
 
     /// - Parameter spec: the spec that the plan leads to.
     public init(_ plan: Plan, seen: Observation, state: ClusterState, spec: ClusterSpec, drain: DrainOverrides) {
@@ -29,9 +33,9 @@ public struct ForecastInput: Sendable {
     }
 
     /// The applications that lose a pod to a drain, and whose controllers decide what that means: those with a pod that doesn't serve,
-    /// and those whose pods may share a node because their template names it.
+    /// those with a single pod, and those whose pods may share a node because their template names it.
     public var applicationsToRead: [Application] {
-        let drained = plan.targets(of: .drainNode)
+        let drained = plan.targets(of: .drainNode).union(plan.nodeChanges(of: seen.cluster.nodes).filter { !$0.value.taints.isEmpty }.keys)
         guard !drained.isEmpty else { return [] }
         let down = seen.machines(of: state) { !$0.isInService }
         return (seen.cluster.workload?.pods ?? []).filter { !$0.isFinished }.byApplication.filter { application, pods in
@@ -39,6 +43,15 @@ public struct ForecastInput: Sendable {
             return pods.contains { !$0.isServing || down.contains($0.node ?? "") }
                 || application.path != nil && pods.allSatisfy { $0.node == pods[0].node }
         }.keys.sorted()
+    }
+
+    /// - Parameter pods: the application's pods.
+    public mutating func add(_ policy: RolloutPolicy, of application: Application, pods: [PodObservation]) {
+        policies[application] = policy
+        guard needs[application]?.wanted == 1, pods.contains(where: { $0.uid == policy.replacedPod && $0.isServing }) else { return }
+        // An earlier run has begun the rollout. Its two pods need room for only one in the end.
+        let copies = Set(pods.map(\.uid).filter { $0 != policy.replacedPod })
+        seen.cluster.workload?.pods.removeAll { copies.contains($0.uid) }
     }
 
     /// Confines an application to the node that its pod template names.

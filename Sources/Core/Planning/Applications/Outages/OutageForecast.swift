@@ -2,6 +2,14 @@ public import ClusterModel
 
 /// Finds the applications that a plan takes down, from the plan's steps and the cluster's pods. It doesn't matter which planner made it.
 public struct OutageForecast {
+    public struct Result: Sendable {
+        public var outages: [Outage] = []
+        /// The applications whose only pod is replaced by a rollout.
+        public var startsFirst: [Application] = []
+
+        public init() {}
+    }
+
     private let plan: Plan
     private let state: ClusterState
     private let spec: ClusterSpec
@@ -23,9 +31,13 @@ public struct OutageForecast {
     private let needs: [Application: Availability]
     private let unready: [Application: [PodObservation]]
     private var destinations: Destinations
+    private let singlePods: SinglePodForecast
+    /// The pods whose replacements may start first.
+    private var startingFirst: [Application: PodObservation] = [:]
 
-    public static func outages(_ input: ForecastInput) -> [Outage] {
-        guard !input.plan.takesClusterDown, input.plan.mayEndPods, input.seen.cluster.workload?.pods.isEmpty == false else { return [] }
+    public static func result(for input: ForecastInput) -> Result {
+        var result = Result()
+        guard !input.plan.takesClusterDown, input.plan.mayEndPods, input.seen.cluster.workload?.pods.isEmpty == false else { return result }
         var forecast = OutageForecast(input)
         var outages: [Outage] = []
         for (application, pods) in forecast.pods.filter(\.isServing).byApplication {
@@ -34,7 +46,12 @@ public struct OutageForecast {
         if !forecast.drains.isEmpty {
             let stranded = outages.filter { $0.cause == .nowhereToGo || $0.cause == .noOtherNode && input.plan.isDeferred }
             let pausing = Set(outages.filter { $0.cause == .noOtherNode }.map(\.application))
-            let more = RoomForecast(input, destinations: forecast.destinations, ignoring: Set(stranded.map(\.application))).outages
+            let room = RoomForecast(input, destinations: forecast.destinations, ignoring: Set(stranded.map(\.application)))
+            let more = room.outages
+            for application in room.findings.withoutSecondPod {
+                guard let pod = forecast.startingFirst.removeValue(forKey: application) else { continue }
+                outages.append(forecast.singlePods.outage(of: application, pod: pod, because: .noRoom))
+            }
             // The guard holds back no pod of an application whose outage it has announced, but a budget does.
             outages += more.filter { outage in
                 let isGuarded = !pausing.contains(outage.application) && input.drain.skipsPodWait != true
@@ -42,14 +59,20 @@ public struct OutageForecast {
             }
             let lasting = Set(more.filter(\.needsConsent).map(\.application))
             outages.removeAll { $0.cause == .singleReplica && lasting.contains($0.application) }
+            for application in lasting { forecast.startingFirst[application] = nil }
         }
-        return (forecast.rejections + outages).sorted { ($0.application, $0.cause.rawValue) < ($1.application, $1.cause.rawValue) }
+        result.outages = (forecast.rejections + outages).sorted {
+            ($0.application, $0.cause.rawValue) < ($1.application, $1.cause.rawValue)
+        }
+        result.startsFirst = forecast.startingFirst.keys.sorted()
+        return result
     }
 
     private init(_ input: ForecastInput) {
         let (plan, seen, state, drain) = (input.plan, input.seen, input.state, input.drain)
         (self.plan, self.state, self.spec, self.drain, self.exempt) = (plan, state, input.spec, drain, input.exempt)
         pinned = input.pinned
+        singlePods = SinglePodForecast(input)
         needs = input.availabilities
         unready = input.pods.filter { !$0.isReady }.byApplication
         let serving = seen.machines(where: \.runsPods)
@@ -139,6 +162,8 @@ public struct OutageForecast {
             found.nodes = [node]
             return found
         }
+        let obstacle = all.count == 1 ? singlePods.obstacle(toReplacing: all[0], of: application) : .replicas
+        if obstacle == nil { startingFirst[application] = all[0] }
         if let intolerance { return outage(.taint, tainted, "\(intolerance), and move to other nodes") }
         if !isWaived, drain.isForced != true, !degraded.contains(application),
             let blocker = blocker(of: application, ready: all, evicted: ended)
@@ -157,7 +182,7 @@ public struct OutageForecast {
             return found
         }
         guard all.count == 1, isWaived || !degraded.contains(application) else { return nil }
-        return outage(.singleReplica, ended, "down until the only ready pod has been replaced")
+        return obstacle.map { singlePods.outage(of: application, pod: all[0], because: $0) }
     }
 
     /// Returns why the guard would evict none of these pods while the application stays as it is.

@@ -216,7 +216,6 @@ struct RollForecast {
     }
 
     private mutating func describePods(_ node: String, options: DrainOptions, input: PlanningInput) {
-        guard let workload = input.observation.cluster.workload else { return }
         let pods = (input.seen.pods[node] ?? []).sorted { $0.title < $1.title }
         var moving: [PodObservation] = []
         for pod in pods {
@@ -233,7 +232,7 @@ struct RollForecast {
         for job in jobs.sorted() {
             warnings.append("Job \(job) loses its pod on \(node), and fails if that exceeds its backoffLimit")
         }
-        // On a node that isn't ready, the drain neither waits for budgets nor gives up on a slow pod.
+        // On a node that isn't ready, the drain doesn't give up on a slow pod.
         guard input.seen.nodes[node]?.isReady == true else { return }
         if let slow = moving.max(by: { $0.gracePeriod.value < $1.gracePeriod.value }), slow.gracePeriod.value > options.timeout.value,
             options.isForced != true, slowOwners.insert(slow.application?.description ?? slow.title).inserted
@@ -242,17 +241,34 @@ struct RollForecast {
                 "pod \(slow.title) on \(node) may take \(slow.gracePeriod) to stop, and the drain gives up after \(options.timeout): "
                     + "raise --drain-timeout")
         }
-        for budget in workload.budgets where budget.disruptionsAllowed == 0 {
-            let held = moving.filter(budget.covers)
-            guard !held.isEmpty else { continue }
-            warnings.append(
-                "PodDisruptionBudget \(budget.namespace)/\(budget.name) allows no eviction right now: "
-                    + "\(held.map(\.name).joined(separator: ", ")) on \(node) would wait for it, up to \(options.timeout)")
-        }
     }
 }
 
 extension Planner {
+    /// Warns about the disruption budgets that would hold up the plan's drains. They don't hold up a pod that a rollout replaces, or one
+    /// on a node that isn't ready.
+    public static func warnings(onBudgetsBlocking plan: Plan, seen: Observation) -> [Advice] {
+        guard let workload = seen.cluster.workload else { return [] }
+        let exhausted = workload.budgets.filter { $0.disruptionsAllowed == 0 }
+        let ready = Set(seen.cluster.nodes.filter(\.isReady).map(\.name))
+        let drains: [String: DrainOptions] = plan.steps.reduce(into: [:]) { drains, step in
+            if case .cluster(.drainNode(let options)) = step.action, ready.contains(step.machineName) { drains[step.machineName] = options }
+        }
+        guard !exhausted.isEmpty, !drains.isEmpty else { return [] }
+        let (index, startsFirst) = (PodIndex(workload.pods), Set(plan.startsFirst ?? []))
+        return exhausted.flatMap { budget -> [Advice] in
+            let covered = index.matching(budget.selector, in: [budget.namespace]).map { workload.pods[$0] }
+                .filter { !$0.isFinished && $0.application.map(startsFirst.contains) != true }
+            return Dictionary(grouping: covered) { $0.node ?? "" }.sorted { $0.key < $1.key }.compactMap { node, pods -> Advice? in
+                guard let options = drains[node] else { return nil }
+                let held = pods.filter { DrainVerdict($0, options: options) == .evict }.map(\.name).sorted()
+                guard !held.isEmpty else { return nil }
+                return "PodDisruptionBudget \(budget.namespace)/\(budget.name) allows no eviction right now: "
+                    + "\(held.joined(separator: ", ")) on \(node) would wait for it, up to \(options.timeout)"
+            }
+        }
+    }
+
     /// Returns the pods that the plan's drains would lose without the user's permission.
     public static func refusedPods(_ plan: Plan, workload: ClusterObservation.Workload?) -> [Drain.Refused] {
         let pods = Dictionary(grouping: workload?.pods ?? [], by: { $0.node ?? "" })

@@ -9,15 +9,16 @@ struct RoomForecast {
     private let destinations: Destinations
     private let ignored: Set<Application>
     private let layout: RollLayout
+    let findings: DrainRehearsal.Findings
 
     /// - Parameter ignored: applications whose outage has another cause than room.
     init(_ input: ForecastInput, destinations: Destinations, ignoring ignored: Set<Application>) {
         (self.input, self.destinations, self.ignored) = (input, destinations, ignored)
         layout = RollLayout(input, destinations: destinations, ignoring: ignored)
+        findings = DrainRehearsal.findings(in: layout, input: input)
     }
 
     var outages: [Outage] {
-        let findings = DrainRehearsal.findings(in: layout, input: input)
         let broken = input.seen.machines(of: input.state, where: \.isBroken)
         let isRepair = layout.turns.allSatisfy { broken.contains(layout.nodes[$0.drained].place) }
         let changed = Set(layout.turns.compactMap { layout.nodes[$0.drained].machine?.pool })

@@ -9,6 +9,8 @@ struct DrainRehearsal {
         var held: [Application: Int] = [:]
         /// The applications that may be preempted, each with a pod of its own and the one that displaces it.
         var preempted: [Application: (pod: Int, by: Int)] = [:]
+        /// The applications whose new pod finds a node only once the old pod is gone, or once the drain is over.
+        var withoutSecondPod: Set<Application> = []
 
         var stuckCount: Int { pending.count + held.count }
     }
@@ -84,11 +86,15 @@ struct DrainRehearsal {
         if let surge = turn.surge { open(surge) }
         scheduler.set(turn.drained, .closed, in: &scenario)
         var left = scheduler.residents(of: turn.drained, in: scenario).filter { layout.pods[$0].isMovable }
+        var late = left.filter { pod in
+            layout.pods[pod].constrainsItself && scheduler.place(layout.request(pod), isTrial: true, in: &scenario) != nil
+        }
         while case let due = evictable(among: left), !due.isEmpty {
             left.removeAll(where: due.contains)
             for pod in due { scheduler.remove(pod, from: turn.drained, in: &scenario) }
             schedule(due + waiting.keys)
         }
+        late += waiting.keys
         for pod in left { if let application = applications[pod] { findings.held[application] = pod } }
         for pod in scheduler.residents(of: turn.drained, in: scenario) { scheduler.remove(pod, from: turn.drained, in: &scenario) }
         scheduler.set(turn.drained, .absent, in: &scenario)
@@ -97,6 +103,7 @@ struct DrainRehearsal {
         for (pod, obstacle) in waiting.sorted(by: { $0.key < $1.key }) {
             if let application = applications[pod] { findings.pending[application] = findings.pending[application] ?? (pod, obstacle) }
         }
+        findings.withoutSecondPod.formUnion(late.filter { waiting[$0] == nil }.compactMap { applications[$0] })
         failures += waiting.count
         waiting = [:]
     }
@@ -140,5 +147,13 @@ struct DrainRehearsal {
             }
         }
         if !displaced.isEmpty { schedule(displaced) }
+    }
+}
+
+extension PodObservation {
+    /// Whether the pod limits the nodes on which another like it can run.
+    fileprivate var constrainsItself: Bool {
+        guard let rules = traits?.rules else { return false }
+        return (rules.affinity + rules.antiAffinity + rules.spread.map(\.term)).contains { $0.selector.matches(labels) }
     }
 }

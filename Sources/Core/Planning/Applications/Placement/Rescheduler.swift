@@ -186,7 +186,8 @@ struct Rescheduler {
 
     /// Puts the pod on the emptiest node of a sample. Returns the obstacle if no node takes it.
     /// - Parameter onlyOnNewest: whether the other nodes have already refused the pod.
-    mutating func place(_ request: Request, onlyOnNewest: Bool = false, in scenario: inout Scenario) -> Obstacle? {
+    /// - Parameter isTrial: whether to only find out if a node would take it.
+    mutating func place(_ request: Request, onlyOnNewest: Bool = false, isTrial: Bool = false, in scenario: inout Scenario) -> Obstacle? {
         let pod = request.pod
         let (all, withRoom) = candidates(for: pods[pod], volumes: request.volumes)
         let shape = Shape(candidates: all.id, requests: pods[pod].requests)
@@ -223,7 +224,7 @@ struct Rescheduler {
             if isFull { scenario.fullZones[shape, default: []].insert(number) }
         }
         guard let node = best?.node else { return obstacle }
-        add(pod, to: node, in: &scenario)
+        if !isTrial { add(pod, to: node, in: &scenario) }
         return nil
     }
 

@@ -84,6 +84,8 @@ public struct DrainOverrides: Codable, Sendable, Equatable {
     public var skipsPodWait: Bool?
     /// The add-ons whose edits are discarded, or nil if there are none.
     public var resetsAddons: [String]?
+    /// True for a saved plan whose preview announced nothing but evictions, because an earlier release created it.
+    @Transient public var onlyEvicts: Bool?
 
     public init(
         timeout: Seconds? = nil, deletesEmptyDirData: Bool = false, deletesUnmanagedPods: Bool = false, deletesVolumes: Bool? = nil,

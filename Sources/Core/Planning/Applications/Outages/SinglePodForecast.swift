@@ -1,0 +1,38 @@
+import ClusterModel
+
+/// Predicts what a drain does with an application's only pod.
+struct SinglePodForecast {
+    private let input: ForecastInput
+    private let workingNodes: Set<String>
+    /// The budgets that forbid a replacement, by namespace.
+    private let budgets: [String: [DisruptionBudget]]
+
+    init(_ input: ForecastInput) {
+        self.input = input
+        workingNodes = input.seen.machines(where: \.isWorking).union(input.returning)
+        budgets = Dictionary(
+            grouping: (input.seen.cluster.workload?.budgets ?? []).filter { $0.forbidsReplacement == true }, by: \.namespace)
+    }
+
+    /// Returns nil if a new pod starts first, provided that a node can take it.
+    func obstacle(toReplacing pod: PodObservation, of application: Application) -> RolloutPolicy.Obstacle? {
+        if let reason = reasonToOnlyEvict(pod) { return reason }
+        guard let policy = input.policies[application] else { return .kind }
+        return policy.obstacle(toReplacing: pod, budgets: budgets[pod.namespace] ?? []) ?? (uses(\.startFirst, for: pod) ? nil : .turnedOff)
+    }
+
+    func outage(of application: Application, pod: PodObservation, because obstacle: RolloutPolicy.Obstacle) -> Outage {
+        let explanation = "down until the only ready pod has been replaced, because \(obstacle.rawValue)"
+        return Outage(application, .singleReplica, pods: [pod], explanation, needsConsent: false)
+    }
+
+    private func reasonToOnlyEvict(_ pod: PodObservation) -> RolloutPolicy.Obstacle? {
+        if input.drain.skipsPodWait == true || input.isExempt(pod) { return .waived }
+        if input.drain.onlyEvicts == true { return .earlierPlan }
+        return workingNodes.contains(pod.node ?? "") ? nil : .repair
+    }
+
+    private func uses(_ setting: KeyPath<UpdateSpec, Bool?>, for pod: PodObservation) -> Bool {
+        input.spec.uses(setting, on: input.state.machines[pod.node ?? ""])
+    }
+}
