@@ -27,7 +27,7 @@ enum MachineScript {
         switch script {
         case .login, .checkTools, .checkDiskSpace, .createEtcdUser, .repair, .removeCheckpoints, .reloadUnits, .restartKubelet: break
         case .installPackages, .fetchBinaries, .removeOldBinaries, .activateKeeper, .pullImage, .readKubeletStartTime, .relaySocket,
-            .provider:
+            .readImagePlatforms, .provider:
             return nil
 
         // Host keys
@@ -177,7 +177,7 @@ extension HostScript.Name {
             .checkBinaries, .findImage, .releaseImages, .readCertificates, .readSettings, .readRecoveryBundle, .readRecoveryDigest,
             .watchServices, .listUnhealthyServices, .waitForKubelet, .createEtcdUser, .checkEtcdData, .checkEtcdHealth, .checkEtcdResponds,
             .listEtcdMembers, .listBackups, .readBackup, .readBackupDigest, .readHighestRevision, .checkRestore, .listUpgrades,
-            .checkUpgrade, .readBootID, .readKubeletState:
+            .checkUpgrade, .readBootID, .readKubeletState, .readImagePlatforms:
             false
         case .installPackages, .stageHostKey, .activateHostKey, .fetchBinaries, .retireBinaries, .activateBinaries, .removeOldBinaries,
             .activateKeeper, .importImage, .pullImage, .deliver, .repair, .runSetupScript, .checkRuntimes, .reloadUnits, .applyChanges,

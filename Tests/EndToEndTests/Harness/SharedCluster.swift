@@ -34,9 +34,7 @@ struct SharedCluster: Sendable {
 
     /// Returns the address at which the cluster's machines reach this host.
     func hostAddress() async throws -> String {
-        let machine = try unwrap(worker.address, "the worker has no address")
-        let route = try await harness.run("ip", ["route", "get", machine]).expect(0).output
-        return try unwrap(route.firstMatch(of: /src ([0-9.]+)/).map { String($0.1) }, "no address leads to \(machine): \(route)")
+        try await harness.hostAddress(for: unwrap(worker.address, "the worker has no address"))
     }
 
     /// Updates the cluster to this spec.
@@ -75,5 +73,13 @@ extension Harness {
         let machines = try await store.machines(name)
         sharedMachines.withLock { $0[folders] = machines }
         return SharedCluster(store: store, machines: machines)
+    }
+}
+
+extension Harness {
+    /// Returns the address at which the machine with this address reaches its host.
+    func hostAddress(for machine: String) async throws -> String {
+        let route = try await run("ip", ["route", "get", machine]).expect(0).output
+        return try unwrap(route.firstMatch(of: /src ([0-9.]+)/).map { String($0.1) }, "no address leads to \(machine): \(route)")
     }
 }

@@ -11,12 +11,16 @@ struct ImageRegistry: Sendable {
     /// The htpasswd entry, with the bcrypt hash of `password`.
     private static let line = "deploy:$2b$05$abcdefghijklmnopqrstuuHNbAKRhpaujgo33bRWs.NLUTJO3lOy2\n"
 
-    init(for sharedCluster: SharedCluster) async throws { address = "\(try await sharedCluster.hostAddress()):5000" }
+    init(for sharedCluster: SharedCluster) async throws { self.init(host: try await sharedCluster.hostAddress()) }
+
+    init(host: String) { address = "\(host):5000" }
 
     /// Serves an empty registry while `body` runs.
     static func serving(_ sharedCluster: SharedCluster, _ body: (ImageRegistry) async throws -> Void) async throws {
-        let harness = sharedCluster.harness
-        let registry = try await ImageRegistry(for: sharedCluster)
+        try await serving(ImageRegistry(for: sharedCluster), sharedCluster.harness, body)
+    }
+
+    static func serving(_ registry: ImageRegistry, _ harness: Harness, _ body: (ImageRegistry) async throws -> Void) async throws {
         let folder = "\(harness.folder)/registry"
         try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: true)
         let settings = """

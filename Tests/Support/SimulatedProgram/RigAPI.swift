@@ -28,6 +28,7 @@ struct RigAPI: ClusterAccess {
     func events(kind: String, name: String) async throws -> [String] { try await real.events(kind: kind, name: name) }
 
     func get(_ object: JSONValue) async throws -> JSONValue? { try await server(of: object).get(object) }
+    func apply(_ object: JSONValue) async throws { try await server(of: object).apply(object) }
     func delete(_ object: JSONValue) async throws { try await server(of: object).delete(object) }
 
     func get(path: String) async throws -> JSONValue? {
@@ -41,7 +42,6 @@ struct RigAPI: ClusterAccess {
 
     func health() async -> APIHealth { await simulated.health() }
     func version() async throws -> String { try await simulated.version() }
-    func apply(_ object: JSONValue) async throws { try await simulated.apply(object) }
     func forecast(applying object: JSONValue) async throws -> ApplyForecast { try await simulated.forecast(applying: object) }
     func names(of kind: ObjectKind, label: String) async throws -> Set<String>? { try await simulated.names(of: kind, label: label) }
     func removeFinalizers(of object: JSONValue) async throws { try await simulated.removeFinalizers(of: object) }

@@ -26,7 +26,7 @@ public struct HostScript: Sendable, Equatable {
 
         case readBinariesVersion, readDigests(paths: [String]), checkDiskSpace, fetchBinaries, checkBinaries(paths: [String])
         case retireBinaries(stopping: [NodeService]), activateBinaries([NodeBinary]), removeOldBinaries, activateKeeper
-        case findImage(String, archivePath: String), importImage(String, archivePath: String), pullImage, releaseImages
+        case findImage(String, archivePath: String), importImage(String, archivePath: String), pullImage, releaseImages, readImagePlatforms
 
         case readCertificates([Certificate]), deliver, repair, runSetupScript, checkRuntimes(files: [String])
         case reloadUnits, applyChanges(restarting: [NodeService]), readSettings, removeCheckpoints

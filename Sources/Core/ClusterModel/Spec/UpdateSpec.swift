@@ -9,6 +9,8 @@ public struct UpdateSpec: Codable, Sendable, Equatable {
     @OmittedIfDefault public var strategy: UpdateStrategy
     /// False if a drain evicts a Deployment's only pod without starting another first.
     public var startFirst: Bool?
+    /// False if a drain evicts an application's only pod without pulling its images elsewhere first.
+    public var pullFirst: Bool?
 
     public init(
         maxSurge: CountOrPercent = .count(1), maxUnavailable: CountOrPercent = .count(0), drainTimeout: Seconds = Seconds(900),

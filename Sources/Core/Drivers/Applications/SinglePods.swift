@@ -6,11 +6,12 @@ struct SinglePods {
     private let applications: ApplicationGuard
     private let wait: ApplicationWait
     private var rollouts: StartFirst
+    private var pulls: PullFirst
     /// The reason for keeping each pod, by UID.
     private(set) var kept: [String: String] = [:]
 
-    init(_ applications: ApplicationGuard, _ wait: ApplicationWait) {
-        (self.applications, self.wait) = (applications, wait)
+    init(_ applications: ApplicationGuard, _ wait: ApplicationWait, pulls: PullFirst) {
+        (self.applications, self.wait, self.pulls) = (applications, wait, pulls)
         rollouts = StartFirst(applications, wait)
     }
 
@@ -36,12 +37,13 @@ struct SinglePods {
     /// Takes back whatever is unfinished. Call this when the drain ends, unless it is retried.
     mutating func cleanUp() async {
         await rollouts.takeBack()
+        await pulls.cleanUp()
     }
 
     private mutating func reasonToKeep(_ pod: PodObservation, _ status: ApplicationStatus?) async throws -> String? {
         guard pod.isServing else { return rollouts.reasonToKeep(starting: pod) }
         guard let status, pod.traits?.allowsDowntime != true, applications.protectsSinglePod(of: status, on: wait.node) else { return nil }
         if applications.startsFirst(pod, status, wait), let reason = try await rollouts.replace(pod, status) { return reason }
-        return nil
+        return wait.uses(\.pullFirst) ? try await pulls.pull(for: pod) : nil
     }
 }

@@ -14,7 +14,7 @@ extension ClusterDriver {
     func evict(
         from wait: ApplicationWait, _ options: DrainOptions, where isEvicted: @Sendable (PodObservation) -> Bool = { _ in true }
     ) async throws -> Bool {
-        var singlePods = applications.map { SinglePods($0, wait) }
+        var singlePods = applications.map { SinglePods($0, wait, pulls: PullFirst(wait, nodes: watch, machines: machines)) }
         do {
             let hasKubelet = try await evict(from: wait, options, singlePods: &singlePods, where: isEvicted)
             await singlePods?.cleanUp()

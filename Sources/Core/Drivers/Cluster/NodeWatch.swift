@@ -6,6 +6,7 @@ actor NodeWatch {
     private var version: String?
     /// The nodes that accept pods, by pool.
     private var available: [String: Set<String>] = [:]
+    private var open: [String: NodeObservation] = [:]
     /// Ready nodes that load balancers may route to.
     private var balanced: Set<String> = []
     /// Nodes that this run has cordoned. A watch may lag behind the run's own changes.
@@ -16,7 +17,7 @@ actor NodeWatch {
         var changes = version == nil ? nil : try await cluster.nodeChanges(since: version)
         if changes == nil {
             changes = try await cluster.nodeChanges(since: nil)
-            (available, balanced) = ([:], [])
+            (available, open, balanced) = ([:], [:], [])
         }
         version = changes?.version
         for name in changes?.deleted ?? [] {
@@ -27,6 +28,7 @@ actor NodeWatch {
             forget(node.name)
             if node.isReady, node.labels[DesiredNode.excludeFromLoadBalancersLabel] == nil { balanced.insert(node.name) }
             guard node.takesPods else { continue }
+            open[node.name] = node
             if let pool = state.machines[node.name]?.pool { available[pool, default: []].insert(node.name) }
         }
     }
@@ -36,6 +38,9 @@ actor NodeWatch {
         guard let nodes = available[pool], nodes.contains(name), !cordoned.contains(name) else { return nil }
         return nodes.count - 1 - cordoned.count(where: nodes.contains)
     }
+
+    /// The nodes that accepted pods at the last refresh, and that this run hasn't cordoned since.
+    var openNodes: [NodeObservation] { open.values.filter { !cordoned.contains($0.name) } }
 
     func unavailable(among names: [String]) -> [String] { names.filter { name in !available.values.contains { $0.contains(name) } } }
 
@@ -50,5 +55,6 @@ actor NodeWatch {
     private func forget(_ name: String) {
         for pool in Array(available.keys) { available[pool]?.remove(name) }
         balanced.remove(name)
+        open[name] = nil
     }
 }

@@ -165,6 +165,7 @@ extension UpdateSpec {
         SpecField(
             "startFirst", \.startFirst, .flag,
             "Whether a Deployment with one replica starts a new pod before a drain ends it. Default: true."),
+        SpecField("pullFirst", \.pullFirst, .flag, "Whether other nodes pull a single pod's images before it is evicted. Default: true."),
     ]
 }
 

@@ -22,7 +22,11 @@ struct SinglePodForecast {
     }
 
     func outage(of application: Application, pod: PodObservation, because obstacle: RolloutPolicy.Obstacle) -> Outage {
-        let explanation = "down until the only ready pod has been replaced, because \(obstacle.rawValue)"
+        var explanation = "down until the only ready pod has been replaced, because \(obstacle.rawValue)"
+        if obstacle == .budget { explanation = "holds up the drain, because \(obstacle.rawValue), and is down if it is evicted" }
+        if reasonToOnlyEvict(pod) == nil, input.needs[application]?.wanted ?? 1 == 1, uses(\.pullFirst, for: pod) {
+            explanation += "; the images are pulled first"
+        }
         return Outage(application, .singleReplica, pods: [pod], explanation, needsConsent: false)
     }
 
