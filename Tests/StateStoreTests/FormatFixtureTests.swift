@@ -548,6 +548,9 @@ import Testing
         newer.desired.spec.controlPlane.metadataHopLimit = 2
         newer.desired.spec.repair = RepairSpec()
         newer.desired.spec.podSecurity = .baseline
+        newer.desired.spec.pools[0].update.startFirst = false
+        newer.desired.spec.pools[0].update.pullFirst = false
+        newer.desired.spec.pools[0].update.soak = Seconds(300)
         newer.desired.spec.assets.mirrorVersions = [
             "1.36.3": MirrorVersions(ReleaseTable.nearestRow(to: SupportedVersions.example).companions)
         ]

@@ -3,7 +3,7 @@ import Glibc
 
 /// An unlinked temporary file whose errors tell the user how to make room.
 package final class TemporaryFile: Sendable {
-    private let descriptor: Descriptor
+    package let descriptor: Descriptor
 
     /// A path that is valid while this process has the file open.
     package var path: String { descriptor.openPath }

@@ -53,7 +53,7 @@ enum CommandLineAdvice {
             (["--cloudonly"], "machines are always drained first; if pods can't be evicted, use --force-drain"),
             (
                 ["--node-interval", "--master-interval", "--control-plane-interval", "--post-drain-delay", "--validation-timeout"],
-                "leave it out: Slipway waits until each machine is healthy and its pods run again"
+                "leave it out: Slipway waits until each machine is healthy and its pods run again; a pool's update.soak adds time"
             ),
         ],
         "edit cluster": [(["--set", "--unset"], "\(slipway: "set cluster NAME PATH=VALUE")")],

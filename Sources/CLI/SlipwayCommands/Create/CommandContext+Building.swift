@@ -10,9 +10,9 @@ extension CommandContext {
     /// - Parameter mayCreate: whether `work` creates the cluster if the store doesn't have it.
     static func building(
         _ name: String, _ options: StoreOptions, run: RunOptions, mayCreate: Bool = false, interactive: Bool = false,
-        _ work: (OperationContext) async throws -> Void
+        check: CheckOption? = nil, _ work: (OperationContext) async throws -> Void
     ) async throws {
-        try await with(options, run: run, interactive: interactive) { context in
+        try await with(options, run: run, interactive: interactive, check: check) { context in
             guard run.yes else { return try await work(context) }
             let state = try? await context.store.readState(name)
             let isFirstBuild = state?.machines.values.allSatisfy { $0.isNew == true || !$0.isNode } ?? mayCreate

@@ -16,12 +16,13 @@ struct DeletePoolCommand: AsyncParsableCommand {
     @Argument(help: "The cluster's name.", completion: NameCompletion.clusters) var name: String
     @Argument(help: "The pool's name.", completion: NameCompletion.pools) var pool: String
     @OptionGroup var drain: DrainLimits
+    @OptionGroup var check: CheckOption
     @OptionGroup var run: RunOptions
     @OptionGroup(title: StoreOptions.title) var store: StoreOptions
 
     func run() async throws {
         let preview = Preview(console: Console.current, options: run)
-        try await CommandContext.building(name, store, run: run) { context in
+        try await CommandContext.building(name, store, run: run, check: check) { context in
             let result = try await DeletePool(context)(name, pool: pool, yes: run.yes, drain: drain.overrides) { preview.show($0) }
             try preview.finish(result)
         }
@@ -42,12 +43,13 @@ struct DeleteMachineCommand: AsyncParsableCommand {
     @Argument(help: "The cluster's name.", completion: NameCompletion.clusters) var name: String
     @Argument(help: "The machine's name, as slipway get machines lists it.", completion: NameCompletion.machines) var machine: String
     @OptionGroup var drain: DrainLimits
+    @OptionGroup var check: CheckOption
     @OptionGroup var run: RunOptions
     @OptionGroup(title: StoreOptions.title) var store: StoreOptions
 
     func run() async throws {
         let preview = Preview(console: Console.current, options: run)
-        try await CommandContext.with(store, run: run) { context in
+        try await CommandContext.with(store, run: run, check: check) { context in
             let result = try await DeleteMachine(context)(name, machine: machine, yes: run.yes, drain: drain.overrides) { preview.show($0) }
             try preview.finish(result)
         }

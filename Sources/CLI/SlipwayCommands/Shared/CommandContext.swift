@@ -8,7 +8,7 @@ enum CommandContext {
     /// Runs `work` with a context, and closes all connections afterwards, even if it throws.
     static func with<Result: Sendable>(
         _ options: StoreOptions, run: RunOptions? = nil, lockTimeout: Seconds = Seconds(0), interactive: Bool = false,
-        successor: SecretsKey.Successor? = nil,
+        check: CheckOption? = nil, successor: SecretsKey.Successor? = nil,
         _ work: (OperationContext) async throws -> Result
     ) async throws -> Result {
         let store = try options.store(successor: successor)
@@ -53,6 +53,11 @@ enum CommandContext {
         context.digests = commandEnvironment.digests
         context.announce = { live?.begin($0) }
         if interactive { context.approve = { await Self.ask($0, commandEnvironment) } }
+        if let command = check?.command {
+            context.check = { [context] in
+                try await CheckCommand(command: command, environment: commandEnvironment.environment).run($0, context: context)
+            }
+        }
         do {
             let result = try await Interrupt.$current.withValue(interrupt) { try await work(context) }
             await opened.close()

@@ -31,6 +31,7 @@ struct Apply: AsyncParsableCommand {
     @Flag(help: "Let the spec open the API or SSH to everyone.") var openToWorld = false
     @OptionGroup var roll: Reconciliation.RollOptions
     @OptionGroup var drain: DrainLimits
+    @OptionGroup var check: CheckOption
     @OptionGroup var run: RunOptions
     @OptionGroup(title: StoreOptions.title) var store: StoreOptions
 
@@ -45,7 +46,8 @@ struct Apply: AsyncParsableCommand {
 
     func run() async throws {
         if let plan { return try await apply(savedIn: plan) }
-        let reconcile = Reconciliation(creates: true, opensToWorld: openToWorld, roll: roll, drain: drain, run: run, store: store)
+        let reconcile = Reconciliation(
+            creates: true, opensToWorld: openToWorld, roll: roll, drain: drain, check: check, run: run, store: store)
         try await reconcile(name: nil, files: file)
     }
 
@@ -62,7 +64,7 @@ struct Apply: AsyncParsableCommand {
         let changes = try SpecChange.all(from: planned.stored, to: planned.desired)
         CommandEnvironment.current.pendingChanges.all = changes
         let preview = Preview(console: Console.current, options: run)
-        try await CommandContext.building(planned.plan.cluster.name, store, run: run) { context in
+        try await CommandContext.building(planned.plan.cluster.name, store, run: run, check: check) { context in
             StoredSpec.print(changes, under: "the plan's changes to the spec:", Console.current)
             let result = try await ApplyPlan(context)(planned, opensToWorld: openToWorld, yes: run.yes) { preview.show($0) }
             try preview.finish(result)

@@ -30,6 +30,7 @@ struct PatchClusterCommand: AsyncParsableCommand {
     @Option(name: .long, help: "Patch only this pool, or control-plane.", completion: NameCompletion.pools) var pool: String?
     @Option(name: .long, help: "Patch only this machine.", completion: NameCompletion.machines) var machine: String?
     @OptionGroup var drain: DrainLimits
+    @OptionGroup var check: CheckOption
     @Flag(name: .long, help: .interactive) var interactive = false
     @OptionGroup var run: RunOptions
     @OptionGroup(title: StoreOptions.title) var store: StoreOptions
@@ -40,7 +41,7 @@ struct PatchClusterCommand: AsyncParsableCommand {
 
     func run() async throws {
         let preview = Preview(console: Console.current, options: run)
-        try await CommandContext.building(name, store, run: run, interactive: interactive) { context in
+        try await CommandContext.building(name, store, run: run, interactive: interactive, check: check) { context in
             let (result, skipsMachines) = try await PatchCluster(context)(
                 name, pool: pool, machine: machine, drain: drain.overrides, yes: run.yes
             ) {

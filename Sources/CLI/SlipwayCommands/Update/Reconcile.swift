@@ -24,6 +24,7 @@ struct ReconcileClusterCommand: AsyncParsableCommand {
     @Flag(help: "Let the file open the API or SSH to everyone.") var openToWorld = false
     @OptionGroup var roll: Reconciliation.RollOptions
     @OptionGroup var drain: DrainLimits
+    @OptionGroup var check: CheckOption
     @OptionGroup var run: RunOptions
     @OptionGroup(title: StoreOptions.title) var store: StoreOptions
 
@@ -32,7 +33,8 @@ struct ReconcileClusterCommand: AsyncParsableCommand {
     }
 
     func run() async throws {
-        let reconcile = Reconciliation(creates: create, opensToWorld: openToWorld, roll: roll, drain: drain, run: run, store: store)
+        let reconcile = Reconciliation(
+            creates: create, opensToWorld: openToWorld, roll: roll, drain: drain, check: check, run: run, store: store)
         try await reconcile(name: name, files: file)
     }
 }

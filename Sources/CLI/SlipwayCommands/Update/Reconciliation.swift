@@ -11,6 +11,7 @@ struct Reconciliation {
     var opensToWorld: Bool
     var roll: RollOptions
     var drain: DrainLimits
+    var check: CheckOption
     var run: RunOptions
     var store: StoreOptions
 
@@ -20,7 +21,8 @@ struct Reconciliation {
         let preview = Preview(console: console, options: run)
         var options = RollCluster.Options(drain: drain.overrides, removesOnFailure: roll.onFailure == .remove)
         options.breaksClients = roll.breakClients
-        try await CommandContext.building(name, store, run: run, mayCreate: creates, interactive: roll.interactive) { context in
+        try await CommandContext.building(name, store, run: run, mayCreate: creates, interactive: roll.interactive, check: check) {
+            context in
             if creates, let spec,
                 let result = try await CreateCluster(context).ifNeeded(
                     spec, opensToWorld: opensToWorld, yes: run.yes, preview: preview.show)

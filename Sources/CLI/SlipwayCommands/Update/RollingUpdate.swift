@@ -69,6 +69,7 @@ struct RollingUpdateCluster: AsyncParsableCommand {
     var onFailure: OnFailure = .keep
     @Flag(help: "Install a new release even if clients use APIs that it has removed.") var breakClients = false
     @OptionGroup var drain: DrainLimits
+    @OptionGroup var check: CheckOption
     @Flag(name: .long, help: .interactive) var interactive = false
     @OptionGroup var run: RunOptions
     @OptionGroup(title: StoreOptions.title) var store: StoreOptions
@@ -96,7 +97,7 @@ struct RollingUpdateCluster: AsyncParsableCommand {
         let preview = Preview(console: console, options: run)
         var options = RollCluster.Options(selection: selection, drain: drain.overrides, removesOnFailure: onFailure == .remove)
         options.breaksClients = breakClients
-        try await CommandContext.building(name, store, run: run, interactive: interactive) { context in
+        try await CommandContext.building(name, store, run: run, interactive: interactive, check: check) { context in
             await StoredSpec.printChanges(of: name, by: spec, context: context, console: console)
             let result = try await RollCluster(context)(
                 name, spec: spec, opensToWorld: openToWorld, options: options, yes: run.yes

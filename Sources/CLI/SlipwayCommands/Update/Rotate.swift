@@ -32,6 +32,7 @@ struct RotateClusterCommand: AsyncParsableCommand {
     @Flag(help: "The SSH key that Slipway uses to log in to machines.") var loginKey = false
     @Flag(help: "All of them.") var all = false
     @OptionGroup var drain: DrainLimits
+    @OptionGroup var check: CheckOption
     @Flag(name: .long, help: .interactive) var interactive = false
     @OptionGroup var run: RunOptions
     @OptionGroup(title: StoreOptions.title) var store: StoreOptions
@@ -49,7 +50,7 @@ struct RotateClusterCommand: AsyncParsableCommand {
         var titled = Preview(console: console, options: run)
         titled.action = "Plan to rotate the \(kinds == [.authorities] ? "certificate authorities" : "keys") of cluster \(name)"
         let preview = titled
-        try await CommandContext.with(store, run: run, interactive: interactive) { context in
+        try await CommandContext.with(store, run: run, interactive: interactive, check: check) { context in
             let results = try await RotateCluster(context)(name, kinds, drain: drain.overrides, yes: run.yes) { preview.show($0) }
             try preview.finish(phases: results)
             guard run.yes else { return }

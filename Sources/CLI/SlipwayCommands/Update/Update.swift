@@ -32,6 +32,7 @@ struct UpdateClusterCommand: AsyncParsableCommand {
     @Flag(help: "Let the file open the API or SSH to everyone.") var openToWorld = false
     @OptionGroup var resets: AddonResets
     @OptionGroup var drain: DrainLimits
+    @OptionGroup var check: CheckOption
     @Flag(name: .long, help: .interactive) var interactive = false
     @OptionGroup var run: RunOptions
     @OptionGroup(title: StoreOptions.title) var store: StoreOptions
@@ -44,7 +45,7 @@ struct UpdateClusterCommand: AsyncParsableCommand {
         let console = Console.current
         let (name, spec) = try await SpecFile.target(name: self.name, file: file, console: console)
         let preview = Preview(console: console, options: run)
-        try await CommandContext.building(name, store, run: run, mayCreate: create, interactive: interactive) { context in
+        try await CommandContext.building(name, store, run: run, mayCreate: create, interactive: interactive, check: check) { context in
             if create, let spec,
                 let result = try await CreateCluster(context).ifNeeded(spec, opensToWorld: openToWorld, yes: run.yes, preview: preview.show)
             {

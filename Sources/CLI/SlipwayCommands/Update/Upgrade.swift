@@ -32,6 +32,7 @@ struct UpgradeClusterCommand: AsyncParsableCommand {
     @Option(help: ArgumentHelp("Where to get the binaries. Default: the spec's source.", valueName: "source")) var assets: String?
     @Flag(help: "Continue even if clients use APIs that the release has removed.") var breakClients = false
     @OptionGroup var drain: DrainLimits
+    @OptionGroup var check: CheckOption
     @Flag(name: .long, help: .interactive) var interactive = false
     @OptionGroup var run: RunOptions
     @OptionGroup(title: StoreOptions.title) var store: StoreOptions
@@ -40,7 +41,7 @@ struct UpgradeClusterCommand: AsyncParsableCommand {
         let console = Console.current
         let preview = Preview(console: console, options: run)
         let assets = try assets.map { try AssetSources.canonical($0) }
-        try await CommandContext.with(store, run: run, interactive: interactive) { context in
+        try await CommandContext.with(store, run: run, interactive: interactive, check: check) { context in
             let options = UpgradeCluster.Options(
                 version: try await to?.version(toUpgrade: name, assets: assets, context: context), assets: assets, drain: drain.overrides,
                 breaksClients: breakClients)

@@ -7,6 +7,8 @@ import Synchronization
 final class HarmedApplications: Sendable {
     let entries: [Application: Baseline.Entry]
     let baseline: Baseline?
+    /// The applications that have replaced pods since an earlier run of the change began.
+    let movedEarlier: Set<Application>
     private let suspects: Mutex<Set<Application>>
     private let lowestPriority: Int
     private let mayPreempt = Mutex(false)
@@ -18,6 +20,7 @@ final class HarmedApplications: Sendable {
         self.entries = entries
         // An earlier run's replacements may be ready without having been so for long enough.
         let replaced = (pods ?? []).compactMap { pod in pod.application.flatMap { entries[$0]?.isReplacement(pod) == true ? $0 : nil } }
+        movedEarlier = Set(replaced)
         suspects = Mutex(Set((pods.flatMap { baseline?.suspects(among: $0) } ?? []).map(\.application) + replaced))
         lowestPriority = pods?.map(\.priority).min() ?? 0
     }
@@ -61,7 +64,9 @@ final class HarmedApplications: Sendable {
 extension SlipwayError {
     /// Adds the command that takes a resize back to the hint, if there is one.
     func addingWayBack(to baseline: Baseline?, from state: ClusterState) -> SlipwayError {
-        guard let back = baseline?.commandTakingBack(state.desired) else { return self }
+        guard let back = (baseline ?? Baseline(sizesIn: state, towards: state.desired.spec)).commandTakingBack(state.desired) else {
+            return self
+        }
         var error = self
         error.hint = "\(hint ?? ""); to go back, first run: \(back)"
         return error

@@ -102,7 +102,7 @@ enum FieldTable {
             .lost("containerd is installed and configured by Slipway: only registries and components.containerd.version can be chosen"),
             ["spec.containerd"]),
         Row(
-            .lost("pools[].update has only maxSurge, maxUnavailable and drainTimeout, and the control plane is updated one node at a time"),
+            .lost("pools[].update has no such setting, and the control plane is updated one node at a time"),
             ["spec.rollingUpdate"]),
         Row(
             .changed("Slipway updates the operating system only when asked: run slipway patch cluster regularly"),

@@ -91,7 +91,13 @@ package struct ClusterClients: Sendable {
             .cluster: cluster,
             .record: RecordDriver(cloud: cloud, secretsCache: secretsCache, forget: forget),
         ]
-        let stepGuards: [(any StepGuard)?] = [guards.gate, cluster.stepGuard]
+        func check(before stage: UserCheck.Stage) -> UserCheckGuard? {
+            UserCheckGuard(guards.check, before: stage, in: plan, seen: seen, cluster: cluster)
+        }
+        // The user's check comes after every other wait, so that its result is fresh.
+        let stepGuards: [(any StepGuard)?] = [
+            guards.gate, check(before: .delete), SoakGuard(guards.soaks, cluster: cluster), cluster.stepGuard, check(before: .drain),
+        ]
         return drivers.mapValues { GuardedDriver($0, guards: stepGuards.compactMap(\.self)) }
     }
 

@@ -17,6 +17,8 @@ public struct OperationContext: Sendable {
     public var announce: @Sendable (Plan) -> Void = { _ in }
     /// Called before each machine is replaced, changed or removed. Returning false stops the run like an interrupt. Nil approves all.
     public var approve: (@Sendable (_ question: String) async -> Bool)?
+    /// The user's own check. It never comes from a spec, a store or a plan file, whose authors could then run code beside the keys.
+    public var check: UserCheck.Runner?
     /// How long to wait for a lock that another process holds.
     public var lockTimeout: Duration
     /// If set, the cluster's lost state is rebuilt before the operation starts.

@@ -3,7 +3,7 @@ import ClusterModel
 /// Runs read-only work, and cancels it after `limit` or on an interrupt.
 ///
 /// Uses the real clock, because a simulated one would reach the limit immediately.
-func withTimeLimit<Value: Sendable>(
+package func withTimeLimit<Value: Sendable>(
     _ limit: Duration, doing: String, _ work: @escaping @Sendable () async throws -> Value
 ) async throws -> Value {
     try await RunContext.waiting {

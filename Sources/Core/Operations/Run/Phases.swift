@@ -145,7 +145,9 @@ struct Phases {
             report = try await open.runCleaningUpOnFailure(
                 reviewed, operation: name, removes: run.acceptedRisks.contains(.removeFailedMachines))
         } catch let failure as RunFailure {
-            await dropBaselineIfUnharmed()
+            // A rerun soaks the applications that this run has moved, and only the baseline shows which those are.
+            let soaks = SoakTimes(of: plan, state: state, spec: desired.spec, seen: seen, drain: reviewed.drain)
+            if soaks.byMachine.isEmpty { await dropBaselineIfUnharmed() }
             throw await open.addingLostQuorum(to: failure, plannedWith: seen)
                 .namingCommandForFlags(commandAcceptingLosses)
                 .advisingToSkipAddons(after: plan, of: desired)

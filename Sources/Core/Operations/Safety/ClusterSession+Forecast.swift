@@ -13,6 +13,8 @@ extension ClusterSession {
         let outages = forecast.outages
         plan.startsFirst = forecast.startsFirst.isEmpty ? nil : forecast.startsFirst
         plan.warnings += Planner.warnings(onBudgetsBlocking: plan, seen: seen)
+        let soaks = SoakTimes(of: plan, state: state, spec: desired.spec, seen: seen, drain: drain).notes
+        if !soaks.isEmpty { plan.notes = (plan.notes ?? []) + soaks }
         let stranded = Set(outages.filter { $0.cause == .nowhereToGo }.map { "\($0.application.namespace)/\($0.application.name)" })
         let disrupted = plan.targets(of: .drainNode).union(plan.disruptions.map(\.machine))
         // A narrow command keeps only some of its planner's steps.

@@ -10,13 +10,16 @@ package struct RunGuards: Sendable {
     let drain: DrainOverrides
     let gate: DisruptionGate?
     let applications: ApplicationGuard?
+    let soaks: SoakTimes?
+    let check: UserCheck.Runner?
     /// Returns the problems of the control plane and of one machine.
     let problems: @Sendable (_ machine: String) async throws -> [String]
     let blockers: ClusterDriver.DrainCheck
 
     /// A rehearsal has only simulated machines, and no workloads to protect.
     package static let forRehearsal = RunGuards(
-        seen: nil, drain: DrainOverrides(), gate: nil, applications: nil, problems: { _ in [] }, blockers: { _, _ in [] })
+        seen: nil, drain: DrainOverrides(), gate: nil, applications: nil, soaks: nil, check: nil, problems: { _ in [] },
+        blockers: { _, _ in [] })
 }
 
 extension ClusterSession {

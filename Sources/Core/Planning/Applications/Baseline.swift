@@ -45,12 +45,18 @@ public struct Baseline: Codable, Sendable, Equatable {
         let ready = pods.filter { !down.contains($0.node ?? "") }.guarded.filter { !$0.key.isDaemonSet && !lost.contains($0.key) }
         guard let highest = ready.values.joined().filter(isEvicted).map(\.priority).max() else { return nil }
         let all = pods.byApplication
+        self.init(sizesIn: state, towards: spec)
         entries = ready.filter { $0.value.contains { isEvicted($0) || $0.priority < highest } }.map { application, ready in
             let own = all[application] ?? []
             return Entry(
                 application: application, ready: ready.count, unready: own.count { !$0.isEnding } - ready.count,
                 newestPod: own.map(\.created).max() ?? 0, isEvicted: ready.contains(where: isEvicted))
         }.sorted { $0.application < $1.application }
+    }
+
+    /// Creates a baseline without applications, which only knows how to take a resize back.
+    public init(sizesIn state: ClusterState, towards spec: ClusterSpec) {
+        entries = []
         for (pool, machines) in Dictionary(grouping: state.machines.values.filter { $0.role == .worker }, by: \.pool) {
             guard let oldest = machines.min(by: { $0.ordinal < $1.ordinal }) else { continue }
             // A machine and the replacement that an earlier run created count as one.

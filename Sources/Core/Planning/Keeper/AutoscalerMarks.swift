@@ -10,7 +10,7 @@ public enum AutoscalerMarks {
     private static let taint = "ToBeDeletedByClusterAutoscaler"
     /// The annotation that keeps the autoscaler from selecting a node.
     private static let protection = "cluster-autoscaler.kubernetes.io/scale-down-disabled"
-    /// Records that the keeper added `protection`, and when to remove it.
+    /// Records that Slipway added `protection`, and when the keeper removes it.
     private static let protectionEnd = "slipway.dev/scale-down-disabled-until"
 
     /// The seconds for which a node is protected after its removal was refused.
@@ -26,15 +26,17 @@ public enum AutoscalerMarks {
         node.annotations[protectionEnd].flatMap { try? Date($0, strategy: .iso8601) }
     }
 
+    /// Returns the patch that keeps the autoscaler from selecting the node, or nil if the user has done so. That must never expire.
+    public static func protecting(_ node: NodeObservation, until end: Date) -> JSONValue? {
+        guard node.annotations[protection] != "true" || node.annotations[protectionEnd] != nil else { return nil }
+        return ["metadata": ["annotations": .object([protection: "true", protectionEnd: .string(end.formatted(.iso8601))])]]
+    }
+
     /// Returns the patch that lets the node take pods again, or nil if there is nothing to change.
     /// - Parameter end: The time until which the autoscaler must not select the node again.
     public static func releasing(_ node: NodeObservation, protectedUntil end: Date?) -> JSONValue? {
         var patch: [String: JSONValue] = [:]
-        var metadata: [String: JSONValue] = [:]
-        // An annotation that the user set must never expire.
-        if let end, node.annotations[protection] != "true" || node.annotations[protectionEnd] != nil {
-            metadata["annotations"] = .object([protection: "true", protectionEnd: .string(end.formatted(.iso8601))])
-        }
+        var metadata = end.flatMap { protecting(node, until: $0) }?["metadata"]?.members ?? [:]
         if node.taints.contains(where: { $0.key == taint }) {
             let others = node.taints.filter { $0.key != taint }.map(\.json)
             patch["spec"] = .object(["taints": .array(others), "unschedulable": false])

@@ -166,6 +166,7 @@ extension UpdateSpec {
             "startFirst", \.startFirst, .flag,
             "Whether a Deployment with one replica starts a new pod before a drain ends it. Default: true."),
         SpecField("pullFirst", \.pullFirst, .flag, "Whether other nodes pull a single pod's images before it is evicted. Default: true."),
+        SpecField("soak", \.soak, .duration, "How long moved applications must stay ready after each drain, for example 5m. Default: 0s."),
     ]
 }
 

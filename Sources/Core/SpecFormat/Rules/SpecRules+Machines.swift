@@ -6,6 +6,7 @@ extension SpecRules {
     static let maximumControlPlaneNodes = 7
     /// The largest cluster that Kubernetes is tested with.
     static let maximumMachines = 5000
+    static let soakTimes = Seconds(0)...Seconds(86_400)
     static let drainTimeouts = Seconds(1)...Seconds(86_400)
 
     mutating func checkControlPlane() {
@@ -132,6 +133,11 @@ extension SpecRules {
                 "with a surge of \(update.maxSurge) and \(update.maxUnavailable) unavailable of \(TerminalText.counted(count, "machine")) no update can begin",
                 "one of maxSurge and maxUnavailable must allow one machine",
                 related: [surgePath, unavailablePath, path.parent?.field("count") ?? path])
+        }
+        if let soak = update.soak, !Self.soakTimes.contains(soak) {
+            error(
+                path.field("soak"), "a soak time of \(soak) is out of range", "\(Self.soakTimes.lowerBound) to \(Self.soakTimes.upperBound)"
+            )
         }
         if !Self.drainTimeouts.contains(update.drainTimeout) {
             error(

@@ -1,0 +1,56 @@
+import ClusterModel
+import Engine
+import Foundation
+import SimulatedCloud
+import Synchronization
+import TestSupport
+import Testing
+
+@testable import Operations
+
+@Suite struct SoakTests {
+    private static let created = CreatedCluster(Fixtures.cluster(workers: 3)) { harness in
+        harness.simulator.network(try await harness.uid) { network in
+            network.pods = []
+            network.deploy(Simulator.Workload("web", replicas: 3))
+        }
+    }
+    private static let styles = [
+        UpdateSpec(), UpdateSpec(strategy: .inPlace), UpdateSpec(maxSurge: .count(0), maxUnavailable: .count(1)),
+    ]
+
+    private func roll(_ update: UpdateSpec, _ context: OperationContext) async throws -> Plan {
+        var spec = Fixtures.cluster(workers: 3)
+        spec.spec.pools[0].instanceType = "local.medium"
+        spec.spec.pools[0].update = update
+        spec.spec.pools[0].update.soak = Seconds(600)
+        return try await RollCluster(context)("demo", spec: spec, yes: true) { _ in }.plan
+    }
+
+    @Test(arguments: styles + [UpdateSpec(maxSurge: .count(2))]) func rollTakesThePreviewedTime(update: UpdateSpec) async throws {
+        try await Self.created.copy { harness in
+            let (start, minutes) = (harness.context.run.now(), update.maxSurge == .count(2) ? 20 : 30)
+            let plan = try await roll(update, harness.context)
+            #expect(plan.notes?.last?.text == "time: pool nodes soaks for 10m after each drain, which adds at least \(minutes)m")
+            #expect(harness.context.run.now().timeIntervalSince(start) >= Double(minutes * 60))
+        }
+    }
+
+    @Test(arguments: styles) func lateFailureCostsOnePodEvenAfterARerun(update: UpdateSpec) async throws {
+        try await Self.created.copy { harness in
+            var context = harness.context
+            let uid = try await harness.uid
+            context.emit = { event in
+                guard event.message.hasPrefix("soaking for") else { return }
+                harness.simulator.network(uid) { $0.pods[$0.pods.count - 1].isReady = false }
+            }
+            for _ in 1...2 {
+                let failure = await #expect(throws: RunFailure.self) { _ = try await roll(update, context) }
+                #expect(failure?.report.errors.first?.code == .refused)
+                #expect(failure?.report.errors.first?.hint?.text.contains("pools.nodes.instanceType=local.small") == true)
+            }
+            #expect(harness.simulator.changes.all("api evict").count == 1)
+            #expect(harness.simulator.changes.all("deleteMachine").count == (update.maxSurge == .count(0) ? 1 : 0))
+        }
+    }
+}
