@@ -151,7 +151,7 @@ let package = Package(
             dependencies: [
                 "Operations", "Engine", "Planning", "SimulatedCloud", "AWSCloud", "AWSAPI", "StateStore", "PKI", "ClusterModel",
                 "HetznerCloud", "Rehearsal", "SSH", "TestSupport",
-            ], path: "Benchmarks", exclude: ["kubeadm", "scripts", "terraform"], swiftSettings: swiftSettings),
+            ], path: "Benchmarks", exclude: ["kubeadm", "rig", "scripts", "terraform"], swiftSettings: swiftSettings),
         tests("ClusterModel", ["TerminalLayout"]),
         tests("TerminalLayout", []),
         tests("HostFiles", [subprocess]),

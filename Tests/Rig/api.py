@@ -5,7 +5,7 @@ import json
 import ssl
 import threading
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from pathlib import Path
 from typing import Any
 
@@ -46,6 +46,11 @@ class API:
     def items(self, path: str) -> list[Object]:
         return self.send("GET", path).get("items", [])
 
+    def events(self, path: str, labels: str = "") -> Iterator[Object]:
+        connection = self.connect()
+        connection.request("GET", f"{path}?watch=1&timeoutSeconds=86400&labelSelector={labels}")
+        return map(json.loads, connection.getresponse())
+
 
 class Watch:
     """Keeps a copy of a collection, and reports each of its states."""
@@ -58,10 +63,7 @@ class Watch:
 
     def follow(self, api: API, path: str, changed: Callable[[list[Object]], None]) -> None:
         known: dict[str, Object] = {}
-        connection = api.connect()
-        connection.request("GET", f"{path}?watch=1&timeoutSeconds=86400")
-        for line in connection.getresponse():
-            event = json.loads(line)
+        for event in api.events(path):
             uid = event["object"]["metadata"]["uid"]
             known[uid] = event["object"]
             if event["type"] == "DELETED":

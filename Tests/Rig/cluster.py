@@ -76,9 +76,7 @@ class Cluster:
             self.apps.clear()
             self.kubelets = Kubelets(self.api, self.home / "world", self.apps)
             self.operator.is_paused = False
-        (self.home / "rig").write_text(json.dumps({
-            "url": f"https://127.0.0.1:{self.api.port}", "authority": self.api.certificate.read_text(), "key": self.api.key.read_text(),
-            "certificate": self.api.certificate.read_text(), "epoch": int(time.time()), "speed": self.speed}))
+        (self.home / "rig").write_text(self.control_plane.description(self.api.port, self.speed))
         (self.home / "spec.yaml").write_text(json.dumps({
             "apiVersion": "slipway.dev/v1alpha1", "kind": "Cluster", "metadata": {"name": "rig"},
             "spec": {

@@ -1,9 +1,13 @@
 """Runs etcd, the API server, the scheduler and the controller manager of a mirror as plain processes on loopback."""
 
 import json
+import multiprocessing
+import os
 import socket
 import subprocess
 import tempfile
+import threading
+import time
 from pathlib import Path
 
 from api import API, wait_until
@@ -13,8 +17,18 @@ TIED = ["setpriv", "--pdeathsig", "KILL"]
 CONTROLLERS = "deployment,replicaset,statefulset,daemonset,job,disruption,nodelifecycle,podgc"
 
 
+def end_with_parent() -> None:
+    """Makes a worker process exit when its parent does, even if that is killed."""
+    def wait() -> None:
+        if parent := multiprocessing.parent_process():
+            parent.join()
+            os._exit(1)
+
+    threading.Thread(target=wait, daemon=True).start()
+
+
 class ControlPlane:
-    def __init__(self, mirror: Path) -> None:
+    def __init__(self, mirror: Path, has_controllers: bool = True) -> None:
         self.folder = Path(tempfile.mkdtemp(prefix="slipway-rig-"))
         # Its input closes when this process ends.
         self.janitor = subprocess.Popen(
@@ -30,7 +44,8 @@ class ControlPlane:
             port = free.getsockname()[1]
         self.api = API(port, self.folder / "certificate", self.folder / "key")
         self.start_api_server(programs)
-        self.start_controllers(programs)
+        if has_controllers:
+            self.start_controllers(programs)
 
     def start_api_server(self, programs: Path) -> None:
         client, peer = "unix://client:0", "unix://peer:0"
@@ -47,12 +62,21 @@ class ControlPlane:
             "--enable-priority-and-fairness=false")
         wait_until("the API server responds", self.responds)
 
-    def start_controllers(self, programs: Path) -> None:
-        server = {"server": f"https://127.0.0.1:{self.api.port}", "certificate-authority": "certificate"}
-        (self.folder / "kubeconfig").write_text(json.dumps({
+    def write_kubeconfig(self, name: str, port: int) -> None:
+        server = {"server": f"https://127.0.0.1:{port}", "certificate-authority": "certificate"}
+        (self.folder / name).write_text(json.dumps({
             "apiVersion": "v1", "kind": "Config", "current-context": "rig", "clusters": [{"name": "rig", "cluster": server}],
             "users": [{"name": "rig", "user": {"client-certificate": "certificate", "client-key": "key"}}],
             "contexts": [{"name": "rig", "context": {"cluster": "rig", "user": "rig"}}]}))
+
+    def description(self, port: int, speed: int) -> str:
+        """Returns the file from which `slipway-simulated` learns of this API server."""
+        return json.dumps({
+            "url": f"https://127.0.0.1:{port}", "authority": self.api.certificate.read_text(), "key": self.api.key.read_text(),
+            "certificate": self.api.certificate.read_text(), "epoch": int(time.time()), "speed": speed})
+
+    def start_controllers(self, programs: Path) -> None:
+        self.write_kubeconfig("kubeconfig", self.api.port)
         # The back-off is short, because Slipway's clock runs fast.
         (self.folder / "scheduler.json").write_text(json.dumps({
             "apiVersion": "kubescheduler.config.k8s.io/v1", "kind": "KubeSchedulerConfiguration", "podMaxBackoffSeconds": 1,

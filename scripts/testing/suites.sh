@@ -12,7 +12,7 @@ readonly lanes=2
 
 # The other benchmarks create, roll, grow and upgrade clusters, which the daily stories do too.
 readonly daily_benchmarks=(planning rolls growth validate loss calls state aws hetzner help hosts)
-readonly long_benchmarks=(create add kubeadm)
+readonly long_benchmarks=(api-reads api-traffic api-pace create add kubeadm)
 
 # The variables that name the images of real programs, which no package provides.
 declare -rA archives=([AutoscalerTests]=SLIPWAY_TEST_AUTOSCALER [AWSAddonTests]='SLIPWAY_TEST_POD_IDENTITY SLIPWAY_TEST_LB_CONTROLLER')

@@ -34,7 +34,6 @@ extension Simulator: HostAccess {
         }
     }
 
-    public func close() async {}
 }
 
 extension Simulator.Contents {

@@ -140,6 +140,12 @@ public final class Simulator: Sendable {
     /// How often each kind of call was made.
     public var calls: [SimulatedWork: Int] { counts.withLock { $0 } }
 
+    public func close() async {
+        guard let file, !changes.all.isEmpty else { return }
+        // The next command reports the machines as lost if this fails.
+        try? contents.withLock { try file.close(with: $0) }
+    }
+
     // MARK: Calls
 
     var moment: Moment { Moment(now: run.now(), conditions: conditions, random: random) }

@@ -25,12 +25,18 @@ public final class SimulatorFile: Sendable {
     /// The last written first line, which most changes to a machine leave as it is.
     private let firstLine = Mutex<(contents: Simulator.Contents, line: Data)?>(nil)
 
-    public init(path: String) { self.path = path }
+    private let isShared: Bool
+
+    /// - Parameter isShared: false to read the file once and write it only at the end, which a cluster of many machines needs.
+    public init(path: String, isShared: Bool = true) { (self.path, self.isShared) = (path, isShared) }
+
+    func close(with contents: Simulator.Contents) throws { if !isShared { try save(contents) } }
 
     /// Refreshes `contents` from the file, runs `act` and saves any changes. Other processes block meanwhile, but only briefly.
     func transaction<Result>(
         _ contents: inout Simulator.Contents, _ act: (inout Simulator.Contents) throws -> Result
     ) throws -> Result {
+        if !isShared, known.withLock({ $0 != nil }) { return try act(&contents) }
         if stamp() == nil { try createFolder() }
         let lock: Descriptor
         do throws(SystemError) {

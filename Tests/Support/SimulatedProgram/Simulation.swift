@@ -19,12 +19,16 @@ public enum Simulation {
     ///
     /// With `$SLIPWAY_SIMULATED_KILL=N` the process kills itself at the Nth failpoint. With `$SLIPWAY_SIMULATED_STOP=N` it pauses there
     /// until SIGCONT. The name of every failpoint that it passes is written to the file `$SLIPWAY_SIMULATED_TRACE`.
+    ///
+    /// With `$SLIPWAY_SIMULATED_BENCHMARK=N` a new machine takes N seconds, and the state file is written only at the end.
     public static func overrides(_ store: any StateStore, _ variable: (String) -> String?) throws -> Overrides {
         let location = URL(string: store.location)
         let folder = location?.isFileURL == true ? location?.path ?? "." : "."
         let path = variable("SLIPWAY_SIMULATED_WORLD") ?? "\(folder)/.simulated-world.json"
         let failpoints = try failpoints(variable)
         let rig = try Rig(variable)
+        let bootTime = variable("SLIPWAY_SIMULATED_BENCHMARK").flatMap(Double.init)
+        let latencies: [SimulatedWork: Latency] = bootTime.map { [.createMachine: .constant(seconds: $0)] } ?? [:]
         return Overrides(store: failpoints.map { FailpointStore(store, failpoints: $0) } ?? store) { place in
             guard place.provider.isSimulated else {
                 guard failpoints == nil else {
@@ -37,9 +41,10 @@ public enum Simulation {
             // Simulated hosts offer every tested release, for upgrade tests. The other provider only offers the release that tests boot.
             let releases = SupportedVersions.tested.prefix(place.provider == .simulatedHosts ? .max : 1)
             // A `SimulatorFile` caches what its simulator has read and can't be shared, and a keeper requests a new simulator in each round.
-            let file = SimulatorFile(path: path)
+            let file = SimulatorFile(path: path, isShared: bootTime == nil)
             let simulator = Simulator(
-                provider: place.provider, versions: releases.map(\.version), run: rig?.clock ?? .live, failpoints: failpoints, file: file)
+                provider: place.provider, versions: releases.map(\.version), run: rig?.clock ?? .live,
+                conditions: Conditions(latencies: latencies), failpoints: failpoints, file: file)
             return Infrastructure(
                 cloud: simulator, hosts: simulator, assets: { _, _ in simulator.assets },
                 connect: { try rig?.api(beside: simulator.connect($0)) ?? simulator.connect($0) })

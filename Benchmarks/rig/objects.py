@@ -1,0 +1,53 @@
+"""Nodes and pods of realistic size. Their digests and IDs differ as real ones do, so they compress no better."""
+
+import hashlib
+
+from api import Object
+from kubelet import now
+from workloads import POOL
+
+# The label of the pods that have a real controller.
+LIVE = "live"
+
+
+def digest(text: str) -> str:
+    return hashlib.sha256(text.encode()).hexdigest()
+
+
+def node_status(name: str, version: str, addresses: list[str]) -> Object:
+    resources = {"cpu": "2", "memory": "2Gi", "pods": "110"}
+    conditions = {"MemoryPressure": "False", "DiskPressure": "False", "PIDPressure": "False", "Ready": "True"}
+    images = [f"images.invalid/app-{digest(f'{name}{number}')[:2]}" for number in range(25)]
+    return {
+        "capacity": resources, "allocatable": resources, "addresses": [{"type": "InternalIP", "address": one} for one in addresses],
+        "conditions": [{"type": kind, "status": status, "lastHeartbeatTime": now()} for kind, status in conditions.items()],
+        "images": [{"names": [f"{image}@sha256:{digest(image)}", f"{image}:1"], "sizeBytes": 90_000_000} for image in images],
+        "nodeInfo": {"kubeletVersion": version, "machineID": digest(name)[:32], "bootID": digest(name)[32:]}}
+
+
+def template(app: str, pool: str | None, is_live: bool) -> Object:
+    def container(name: str, port: int) -> Object:
+        probe = {"httpGet": {"path": "/healthz", "port": port}}
+        return {
+            "name": name, "image": f"images.invalid/{app}/{name}:1", "ports": [{"containerPort": port}],
+            "env": [{"name": f"SETTING_{number}", "value": f"https://{app}.services.invalid/{number}"} for number in range(12)],
+            "resources": {"requests": {"cpu": "10m", "memory": "16Mi"}, "limits": {"memory": "64Mi"}},
+            "readinessProbe": probe, "livenessProbe": probe, "volumeMounts": [{"name": "settings", "mountPath": "/etc/app"}]}
+
+    return {
+        "metadata": {"labels": {"app": app} | ({LIVE: "true"} if is_live else {}), "annotations": {"checksum/settings": digest(app)}},
+        "spec": {
+            "containers": [container("main", 8080), container("proxy", 9090)], "nodeSelector": {POOL: pool} if pool else None,
+            "volumes": [{"name": "settings", "configMap": {"name": app}}]}}
+
+
+def running_status(pod: Object) -> Object:
+    uid = pod["metadata"]["uid"]
+    kinds = ["PodReadyToStartContainers", "Initialized", "Ready", "ContainersReady", "PodScheduled"]
+    return {
+        "phase": "Running", "startTime": now(), "podIP": f"10.244.{int(uid[:2], 16)}.{int(uid[2:4], 16)}",
+        "conditions": [{"type": kind, "status": "True", "lastTransitionTime": now()} for kind in kinds],
+        "containerStatuses": [
+            {"name": one["name"], "image": one["image"], "imageID": f"{one['image']}@sha256:{digest(one['image'])}", "ready": True,
+             "containerID": f"containerd://{digest(uid + one['name'])}", "started": True, "state": {"running": {"startedAt": now()}}}
+            for one in pod["spec"]["containers"]]}
