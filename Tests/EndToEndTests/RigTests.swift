@@ -9,7 +9,7 @@ struct RigTests {
     /// None of these waits for a timeout.
     private static let dailyStories = [
         "type-too-small", "suggested-count", "members-in-two-pools", "strict-spread", "rerun-keeps-the-quorum",
-        "pod-fits-only-during-the-surge", "compressed-lists",
+        "pod-fits-only-during-the-surge", "compressed-lists", "single-replica", "image-is-gone",
     ]
 
     @Test("rolls keep applications available, or say beforehand that they won't")

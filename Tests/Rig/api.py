@@ -91,5 +91,10 @@ def condition_of(item: Object, kind: str) -> Object:
     return next((entry for entry in item.get("status", {}).get("conditions", []) if entry["type"] == kind), {})
 
 
+def app_of(pod: Object) -> str | None:
+    """Returns None for the pods with which Slipway pulls images."""
+    return pod["metadata"].get("labels", {}).get("app")
+
+
 def is_ready(pod: Object) -> bool:
     return condition_of(pod, "Ready").get("status") == "True" and "deletionTimestamp" not in pod["metadata"]

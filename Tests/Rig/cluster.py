@@ -9,7 +9,7 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from pathlib import Path
 
-from api import Object, condition_of, is_ready, wait_until
+from api import Object, app_of, condition_of, is_ready, wait_until
 from control_plane import TIED, ControlPlane
 from herds import Operator
 from kubelet import Kubelets
@@ -87,7 +87,7 @@ class Cluster:
 
     def pods(self, app: str | None = None) -> list[Object]:
         own = [pod for pod in self.monitor.pods.objects if pod["metadata"]["namespace"] == self.namespace]
-        return [pod for pod in own if app in (None, pod["metadata"]["labels"]["app"])]
+        return [pod for pod in own if app in (None, app_of(pod))]
 
     def workers(self) -> dict[str, str]:
         """Returns each worker's size."""
@@ -130,8 +130,8 @@ class Cluster:
         places = sorted(f"{pod['metadata']['name']} on {pod['spec'].get('nodeName')}" for pod in self.pods())
         text = ""
         with subprocess.Popen(
-            [*TIED, self.program, verb, "cluster", "rig", *arguments], cwd=self.home, env=environment, text=True,
-            stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
+            [*TIED, self.program, verb, *([] if verb == "apply" else ["cluster", "rig"]), *arguments], cwd=self.home, env=environment,
+            text=True, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
         ) as process:
             for line in process.stdout or []:
                 text += line

@@ -1,6 +1,6 @@
 """An operator that owns its pods directly, as many database operators do."""
 
-from api import API, Object, Watch, wait_until
+from api import API, Object, Watch, app_of, wait_until
 
 PATH = "/apis/rig.slipway.dev/v1/herds"
 DEFINITION = {
@@ -27,7 +27,7 @@ class Operator:
                 continue
             name, template = herd["metadata"]["name"], herd["spec"]["template"]
             wanted = {f"{name}-{number}" for number in range(herd["spec"]["replicas"])}
-            found = {pod["metadata"]["name"] for pod in pods if pod["metadata"]["labels"]["app"] == name}
+            found = {pod["metadata"]["name"] for pod in pods if app_of(pod) == name}
             owner = {"apiVersion": herd["apiVersion"], "kind": "Herd", "name": name, "uid": herd["metadata"]["uid"], "controller": True}
             for pod in wanted - found:
                 metadata = {**template["metadata"], "name": pod, "ownerReferences": [owner]}

@@ -5,12 +5,13 @@ import time
 from dataclasses import dataclass
 from pathlib import Path
 
-from api import API, Object
+from api import API, Object, app_of
 from workloads import HOST, POOL, App
 
 MEBIBYTES = {"local.small": 2048, "local.medium": 4096, "local.large": 8192}
 RESERVED = 384
 BACK_OFF = 0.6
+IMAGE_ID = "none.invalid/none@sha256:0"
 
 
 def now() -> str:
@@ -34,6 +35,9 @@ class Kubelets:
         self.machines: dict[str, Object] = {}
         self.reported: dict[str, tuple[str, bool]] = {}
         self.containers: dict[str, Container] = {}
+        self.has_images = True
+        # The nodes on which Slipway has pulled an image.
+        self.pulls: list[str] = []
 
     def step(self, pods: list[Object]) -> None:
         self.report_nodes()
@@ -47,6 +51,9 @@ class Kubelets:
                 if self.runs_kubelet(node):
                     self.api.send("DELETE", path, {"gracePeriodSeconds": 0, "preconditions": {"uid": metadata["uid"]}})
                 continue
+            if app_of(pod) is None:
+                self.pull(pod, path)
+                continue
             app = self.apps[metadata["labels"]["app"]]
             is_standby = leaders.setdefault(app.name, metadata["uid"]) != metadata["uid"] and app.has_standbys
             container = self.containers.setdefault(metadata["uid"], Container(time.time() + app.start_time, app.run_time, app.can_start))
@@ -56,6 +63,17 @@ class Kubelets:
                 change = {"metadata": {"resourceVersion": metadata["resourceVersion"]}, "status": self.status(state, restarts, is_ready)}
                 if self.api.send("PATCH", f"{path}/status", change):
                     container.reported = (state, restarts, is_ready)
+
+    def pull(self, pod: Object, path: str) -> None:
+        """Reports on a pod whose command doesn't exist."""
+        if "containerStatuses" in pod["status"]:
+            return
+        self.pulls.append(pod["spec"]["nodeName"])
+        if self.has_images:
+            phase, container = "Failed", {"imageID": IMAGE_ID, "state": {"terminated": {"exitCode": 128, "reason": "StartError"}}}
+        else:
+            phase, container = "Pending", {"state": {"waiting": {"reason": "ErrImagePull", "message": "manifest unknown"}}}
+        self.api.send("PATCH", f"{path}/status", {"status": {"phase": phase, "containerStatuses": [{"name": "main", **container}]}})
 
     @staticmethod
     def state(container: Container, app: App) -> tuple[str, int]:
@@ -78,7 +96,8 @@ class Kubelets:
         last = {"terminated": {"exitCode": 1}} if restarts or state == "crashed" else {}
         return {
             "phase": phase, "conditions": [{"type": "Ready", "status": str(is_ready), "lastTransitionTime": now()}],
-            "containerStatuses": [{"name": "main", "ready": is_ready, "restartCount": restarts, "state": current, "lastState": last}]}
+            "containerStatuses": [
+                {"name": "main", "imageID": IMAGE_ID, "ready": is_ready, "restartCount": restarts, "state": current, "lastState": last}]}
 
     def is_running(self, name: str) -> bool:
         return name in self.machines and self.machines[name]["record"]["status"] == "running"

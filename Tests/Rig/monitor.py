@@ -3,7 +3,7 @@
 from collections import Counter
 from collections.abc import Iterable
 
-from api import API, Object, Watch, is_ready
+from api import API, Object, Watch, app_of, is_ready
 from workloads import App
 
 
@@ -18,16 +18,20 @@ class Monitor:
         self.before: Counter[str] = Counter()
         # The lowest count of each application that has had fewer ready pods than it needs.
         self.dips: dict[str, int] = {}
+        # The highest number of pods that each application has had, apart from terminating ones.
+        self.peaks: Counter[str | None] = Counter()
         self.pods = Watch(api, "/api/v1/pods", self.record)
 
     def begin(self, apps: Iterable[App]) -> None:
         self.apps = []
         self.before = count_ready(self.pods.objects)
         self.dips = {}
+        self.peaks = Counter()
         self.apps = [app for app in apps if app.needed]
 
     def record(self, pods: list[Object]) -> None:
         ready = count_ready(pods)
+        self.peaks |= Counter(app_of(pod) for pod in pods if "deletionTimestamp" not in pod["metadata"])
         for app in self.apps:
             if ready[app.name] < self.dips.get(app.name, min(app.needed, self.before[app.name])):
                 self.dips[app.name] = ready[app.name]

@@ -35,6 +35,8 @@ class App:
     has_budget: bool = False
     is_ordered: bool = True
     min_ready: int = 0
+    # The fields of a budget other than the usual one.
+    budget: Object = field(default_factory=dict)
     pod_spec: Object = field(default_factory=dict)
     # The stand-in for kubelet reads the rest. Times are real seconds, and a pod keeps those that it started with.
     start_time: float = 0.2
@@ -81,6 +83,6 @@ class App:
         if self.kind == "StatefulSet":
             spec["podManagementPolicy"] = "OrderedReady" if self.is_ordered else "Parallel"
         specs = {self.kind: spec}
-        if self.has_budget:
-            specs["PodDisruptionBudget"] = {"selector": selector, "minAvailable": self.replicas - 1}
+        if self.has_budget or self.budget:
+            specs["PodDisruptionBudget"] = {"selector": selector, **(self.budget or {"minAvailable": self.replicas - 1})}
         return [{"apiVersion": KINDS[kind][0], "kind": kind, "metadata": {"name": self.name}, "spec": specs[kind]} for kind in specs]
