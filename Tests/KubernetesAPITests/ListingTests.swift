@@ -62,15 +62,32 @@ import Testing
 
     @Test func listRestartsWhenContinueTokenExpires() async throws {
         try await withMockServer([
-            ("GET /api/v1/nodes?limit=500", [.json(Recorded.list([Recorded.bareNode("a")], next: "old"))]),
+            (
+                "GET /api/v1/nodes?limit=500",
+                [
+                    .json(Recorded.list([Recorded.bareNode("gone")], next: "old")),
+                    .json(Recorded.list([Recorded.bareNode("a")], next: "new")),
+                ]
+            ),
             (
                 "GET /api/v1/nodes?limit=500&continue=old",
                 [.status(410, "Expired", "The provided continue parameter is too old to display a consistent list result.")]
             ),
-            ("GET /api/v1/nodes", [.json(Recorded.list([Recorded.bareNode("a"), Recorded.bareNode("b")]))]),
+            ("GET /api/v1/nodes?limit=500&continue=new", [.json(Recorded.list([Recorded.bareNode("b")]))]),
         ]) { client, _ in
             let nodes = try await client.nodes()
             #expect(nodes.map(\.name) == ["a", "b"])
+        }
+    }
+
+    @Test(arguments: ["/api/v1/services?", "/apis/batch/v1/namespaces/shop/jobs?", "/api/v1/namespaces?labelSelector=a&"])
+    func listAtAnyPathIsPaged(prefix: String) async throws {
+        try await withMockServer([
+            ("GET \(prefix)limit=500", [.json(Recorded.list([#"{"n":1}"#], next: "more"))]),
+            ("GET \(prefix)limit=500&continue=more", [.json(Recorded.list([#"{"n":2}"#]))]),
+        ]) { client, _ in
+            let list = try await client.get(path: String(prefix.dropLast()))
+            #expect(list?["items"] == [["n": 1], ["n": 2]])
         }
     }
 

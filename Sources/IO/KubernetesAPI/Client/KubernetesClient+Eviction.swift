@@ -5,8 +5,7 @@ extension KubernetesClient {
     public func pods(onNode node: String) async throws -> [PodObservation] {
         try await reporting("listing the pods of the node", at: Address(.node, node)) {
             let selector = FieldSelector([("spec.nodeName", node)])
-            return try await list(PodObject.self, at: try APIPath.pods(namespace: nil), query: [("fieldSelector", selector.text)])
-                .map(\.observation)
+            return try await pods(at: try APIPath.pods(namespace: nil), query: [("fieldSelector", selector.text)])
         }
     }
 

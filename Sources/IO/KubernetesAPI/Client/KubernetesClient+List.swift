@@ -58,35 +58,40 @@ extension KubernetesClient {
     /// Items per page.
     static let pageSize = 500
 
+    /// How often a list starts over because its snapshot has expired.
+    private static let restartLimit = 2
+
     /// Returns all items of a list, fetched page by page.
     func list<Item: Decodable & Sendable>(
         _ type: Item.Type, at path: String, query: [(String, String)] = [], accepts: String = "application/json"
     ) async throws -> [Item] {
-        try await versionedList(type, at: path, query: query, accepts: accepts).items
+        var request = APIRequest(.get, path, query: query)
+        request.accepts = accepts
+        return try await versionedList(request) { (item: Item) in item }.items
+    }
+
+    func pods(at path: String, query: [(String, String)] = []) async throws -> [PodObservation] {
+        try await versionedList(APIRequest(.get, path, query: query), keeping: \PodObject.observation).items
     }
 
     /// Returns all items of a list and the resource version that a watch can start from.
-    func versionedList<Item: Decodable & Sendable>(
-        _ type: Item.Type, at path: String, query: [(String, String)] = [], accepts: String = "application/json"
-    ) async throws -> (items: [Item], version: String?) {
-        var items: [Item] = []
-        var paging: [(String, String)] = [("limit", "\(Self.pageSize)")]
+    /// - Parameter keeping: reduces each item as its page arrives, so that only one page is in memory in full.
+    func versionedList<Item: Decodable, Kept>(
+        _ request: APIRequest, keeping: (Item) -> Kept
+    ) async throws -> (items: [Kept], version: String?) {
+        var items: [Kept] = []
         var next: String?
+        var restarts = 0
         while true {
             let page: ListPage<Item>
             do {
-                let token = next.map { [("continue", $0)] } ?? []
-                var request = APIRequest(.get, path, query: query + paging + token)
-                request.accepts = accepts
-                page = try await send(request).decoded(ListPage<Item>.self)
-            } catch KubernetesAPIError.refused(let failure) where failure.status == 410 && next != nil {
-                // The list's snapshot was compacted while paging. Fetch it in a single request, which can't expire.
-                items = []
-                paging = []
-                next = nil
+                page = try await send(request.page(of: Self.pageSize, after: next)).decoded(ListPage<Item>.self)
+            } catch KubernetesAPIError.refused(let failure) where failure.status == 410 && next != nil && restarts < Self.restartLimit {
+                // A single request couldn't expire, but that of a large cluster would exceed the limits on size and time.
+                (items, next, restarts) = ([], nil, restarts + 1)
                 continue
             }
-            items += page.items
+            items += page.items.map(keeping)
             guard let following = page.next else { return (items, page.resourceVersion) }
             guard following != next else { throw KubernetesAPIError.unreadable("a list repeats its continue token") }
             next = following

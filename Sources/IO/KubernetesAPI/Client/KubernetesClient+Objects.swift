@@ -48,12 +48,13 @@ extension KubernetesClient {
     }
 
     /// Reads an API path such as `/api/v1/namespaces/kube-system`, which may include a query. Returns nil if the object doesn't exist or
-    /// the API doesn't serve its kind.
+    /// the API doesn't serve its kind. A list is read page by page and has only `items`, unless the query has a `limit`.
     public func get(path: String) async throws -> JSONValue? {
         try await reporting("reading \(path)") {
             let request = try APIRequest(target: path)
             do {
-                return try await send(request).decoded(JSONValue.self)
+                guard request.isUnlimitedList else { return try await send(request).decoded(JSONValue.self) }
+                return ["items": .array(try await versionedList(request) { (item: JSONValue) in item }.items)]
             } catch KubernetesAPIError.refused(let failure) where failure.status == 404 {
                 return nil
             }

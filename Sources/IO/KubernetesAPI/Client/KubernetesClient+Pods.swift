@@ -4,7 +4,7 @@ extension KubernetesClient {
     /// Returns the pods of one namespace, or of all namespaces if `namespace` is nil.
     public func pods(namespace: String?) async throws -> [PodObservation] {
         try await reporting(namespace.map { "listing the pods of namespace \($0)" } ?? "listing the pods") {
-            try await list(PodObject.self, at: try APIPath.pods(namespace: namespace)).map(\.observation)
+            try await pods(at: try APIPath.pods(namespace: namespace))
         }
     }
 
@@ -12,8 +12,7 @@ extension KubernetesClient {
         // Label keys and values can't contain the characters that are special in a selector.
         let selector = labels.map { "\($0.key)=\($0.value)" }.sorted().joined(separator: ",")
         return try await reporting("listing the pods of namespace \(namespace)") {
-            try await list(PodObject.self, at: try APIPath.pods(namespace: namespace), query: [("labelSelector", selector)])
-                .map(\.observation)
+            try await pods(at: try APIPath.pods(namespace: namespace), query: [("labelSelector", selector)])
         }
     }
 

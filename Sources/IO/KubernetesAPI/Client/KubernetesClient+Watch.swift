@@ -9,9 +9,9 @@ extension KubernetesClient {
     public func nodeChanges(since version: String?) async throws -> NodeChanges? {
         try await reporting("listing the nodes") { () async throws -> NodeChanges? in
             guard let version else {
-                let list = try await versionedList(NodeObject.self, at: APIPath.nodes)
+                let list = try await versionedList(APIRequest(.get, APIPath.nodes), keeping: \NodeObject.observation)
                 let isWatched = list.items.count >= Self.fewestWatchedNodes
-                return NodeChanges(version: isWatched ? list.version : nil, changed: list.items.map(\.observation))
+                return NodeChanges(version: isWatched ? list.version : nil, changed: list.items)
             }
             let query = [("watch", "true"), ("resourceVersion", version), ("timeoutSeconds", "1")]
             do {

@@ -36,6 +36,22 @@ struct APIRequest: Sendable {
         guard target.hasPrefix("/"), legal else { throw KubernetesAPIError.impossible("'\(target)' is not a valid API path") }
         self.init(.get, target)
     }
+
+    /// Whether the target is a collection of objects, and the caller hasn't limited their number.
+    var isUnlimitedList: Bool {
+        let parts = target.split(separator: "?", maxSplits: 1)
+        let segments = parts.first?.split(separator: "/") ?? []
+        guard let root = segments.first, root == "api" || root == "apis" else { return false }
+        let resource = segments.dropFirst(root == "api" ? 2 : 3)
+        let hasLimit = parts.dropFirst().flatMap { $0.split(separator: "&") }.contains { $0.hasPrefix("limit=") }
+        return !hasLimit && (resource.count == 1 || resource.count == 3 && resource.first == "namespaces")
+    }
+
+    func page(of size: Int, after token: String?) -> APIRequest {
+        var request = self
+        request.target += "\(target.contains("?") ? "&" : "?")limit=\(size)" + (token.map { "&continue=\($0.percentEncoded)" } ?? "")
+        return request
+    }
 }
 
 extension String {
