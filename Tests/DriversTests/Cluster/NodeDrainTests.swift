@@ -77,24 +77,19 @@ import Testing
         #expect(harness.log.all("api.evict web-1").count <= 13, "the eviction is retried every five seconds")
     }
 
-    /// Volumes of other nodes are ignored, and a volume that never detaches doesn't block the drain forever.
+    /// A volume that never detaches doesn't block the drain forever.
     @Test(arguments: [3, 1000]) func drainWaitsForVolumesToDetach(polls: Int) async throws {
         let pods = Pods([Self.pod("db-0")])
         let queries = Mutex(0)
         let start = harness.clock.now
         try await drain(pods, DrainOptions(timeout: Seconds(60))) { stubs in
             stubs.get = { path in
-                guard path.hasSuffix("/volumeattachments") else {
-                    #expect(pods.all.isEmpty && path.hasSuffix("/volumeattachments/own"))
-                    return queries.withLock { count in
-                        count += 1
-                        return count < polls ? [:] : nil
-                    }
+                #expect(pods.all.isEmpty && path == "/api/v1/nodes/\(Sample.worker)")
+                let count = queries.withLock { count in
+                    count += 1
+                    return count
                 }
-                func attachment(_ name: String, _ node: String) -> JSONValue {
-                    ["metadata": ["name": .string(name)], "spec": ["nodeName": .string(node)]]
-                }
-                return ["items": [attachment("other", "demo-nodes-a-9"), attachment("own", Sample.worker)]]
+                return ["status": ["volumesAttached": count < polls ? [["name": "kubernetes.io/csi/disks^1"]] : []]]
             }
         }
         let time = harness.clock.now.timeIntervalSince(start)

@@ -4,6 +4,9 @@ import Synchronization
 
 /// Waits for the replacements of the pods that a step has ended.
 extension ApplicationGuard {
+    /// The seconds between two reads of all the applications that a node waits for.
+    private static let sweepInterval = 10.0
+
     func recordEnded(_ pod: PodObservation, on node: String) {
         harmed.recordEvicted(pod)
         change { state in
@@ -65,8 +68,7 @@ extension ApplicationGuard {
         let left = Mutex(applications)
         let firstSeen = Mutex<Set<String>?>(nil)
         let start = wait.context.run.now()
-        try await wait.until("waiting for the node's pods to be ready again") {
-            let open = left.withLock { $0 }
+        @Sendable func check(_ open: Set<Application>) async throws -> ApplicationWait.Obstacle? {
             let statuses = try await read(Dictionary(uniqueKeysWithValues: open.map { ($0, 0) }), wait)
             let existing = firstSeen.withLock { uids in
                 uids = uids ?? Set(statuses.flatMap { $0.pods ?? [] }.map(\.uid))
@@ -95,12 +97,25 @@ extension ApplicationGuard {
                 for application in open.subtracting(unsettled) {
                     state.ledger.release(application, on: node, keepsExpectation: keepsExpectation)
                 }
-                left.withLock { [unsettled] in $0 = unsettled }
+                left.withLock { [unsettled] in $0.subtract(open.subtracting(unsettled)) }
                 return obstacles.first
             }
             // Most replacements are ready in time, and then their nodes needn't be read.
             if awaitsReplacements { return found }
             return try await addressing(found, isAboutNewest: true, wait)
+        }
+        let lastSweep = Mutex(Date.distantPast)
+        try await wait.until("waiting for the node's pods to be ready again") {
+            // While one application holds the node, the others are read only now and then, to release them for other nodes.
+            let now = wait.context.run.now()
+            if now.timeIntervalSince(lastSweep.withLock { $0 }) < Self.sweepInterval,
+                let first = left.withLock({ $0.count > 1 ? $0.min() : nil }),
+                let obstacle = try await check([first])
+            {
+                return obstacle
+            }
+            lastSweep.withLock { $0 = now }
+            return try await check(left.withLock { $0 })
         }
         change { _ = $0.inStep.remove(node) }
         try await harmed.findPreempted(wait) { application in state.withLock { $0.ledger.reservedCount(of: application) > 0 } }

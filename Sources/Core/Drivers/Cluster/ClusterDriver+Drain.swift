@@ -22,12 +22,14 @@ extension ClusterDriver {
 
     func cordon(_ step: Step, state: ClusterState, cluster: any ClusterAccess, context: StepContext) async throws -> StepOutcome {
         let name = step.address.name
+        let arrival = await watch.generation
         try await cordons.run {
             for case .poolAvailable(let pool, let least) in step.guards {
-                try await checkAvailability(of: pool, least: least, without: name, state: state, cluster: cluster, context: context)
+                try await checkAvailability(
+                    of: pool, least: least, without: name, after: arrival, state: state, cluster: cluster, context: context)
             }
             if !step.guards.contains(where: { if case .poolAvailable = $0 { true } else { false } }) {
-                try await watch.refresh(from: cluster, state: state)
+                try await watch.refresh(after: arrival, from: cluster, state: state, clock: context.run)
             }
             let isWorker = state.machines[name]?.role == .worker
             try await TargetWait(cloud?.loadBalancerService).untilOthersServe(
@@ -44,10 +46,11 @@ extension ClusterDriver {
 
     /// Waits until enough other nodes of the pool are available to take this one out of service.
     private func checkAvailability(
-        of pool: String, least: Int, without name: String, state: ClusterState, cluster: any ClusterAccess, context: StepContext
+        of pool: String, least: Int, without name: String, after arrival: Int, state: ClusterState, cluster: any ClusterAccess,
+        context: StepContext
     ) async throws {
         let hasEnough = try await context.pollUntilDone(every: .seconds(1), for: Self.availabilityTimeout) {
-            try await watch.refresh(from: cluster, state: state)
+            try await watch.refresh(after: arrival, from: cluster, state: state, clock: context.run)
             guard let ready = await watch.availableNodes(in: pool, besides: name), ready < least else { return nil }
             return "waiting: \(ready) other nodes of pool \(pool) are ready, \(least) required"
         }

@@ -3,7 +3,6 @@ import Foundation
 import Planning
 
 extension ClusterDriver {
-    private static let drainPause: Duration = .milliseconds(500)
     /// The seconds between two checks of a node's kubelet while pods remain.
     private static let kubeletInterval = 5.0
 
@@ -35,6 +34,7 @@ extension ClusterDriver {
         var drain = Drain(options: options, start: start)
         var lastAnswer = start
         var heldSince: [Application?: Date] = [:]
+        let daemonSets = DaemonSets(cluster)
         var nextKubeletCheck = Date.distantPast
         while true {
             do {
@@ -43,7 +43,7 @@ extension ClusterDriver {
                     let pods = try await cluster.pods(onNode: name).filter(isEvicted)
                     return NodeSnapshot(
                         isReady: node.isReady, isCordoned: node.unschedulable, pods: pods,
-                        orphans: try await orphans(among: pods, cluster: cluster))
+                        orphans: try await daemonSets.orphans(among: pods))
                 }
                 guard let snapshot else { return drain.hasKubelet }
                 let left = snapshot.pods.count { DrainVerdict($0, options: options) == .evict }
@@ -127,7 +127,8 @@ extension ClusterDriver {
                 guard context.run.now().timeIntervalSince(lastAnswer) < wait.outageTimeout else { throw error }
                 lines.report(error.cause)
             }
-            try await context.run.pause(Self.drainPause)
+            // Pods that stop at once are gone after a few seconds.
+            try await context.run.pause(.milliseconds(context.run.now().timeIntervalSince(start) < 3 ? 500 : 1000))
         }
     }
 
@@ -159,19 +160,6 @@ extension ClusterDriver {
         }
     }
 
-    /// Returns the UIDs of pods whose DaemonSet was deleted. Nothing would recreate them.
-    private func orphans(among pods: [PodObservation], cluster: any ClusterAccess) async throws -> Set<String> {
-        var exists: [String: Bool] = [:]
-        var orphans: Set<String> = []
-        for pod in pods {
-            guard let set = pod.controller, set.kind == "DaemonSet" else { continue }
-            let path = "/apis/\(set.apiVersion)/namespaces/\(pod.namespace)/daemonsets/\(set.name)"
-            if exists[path] == nil { exists[path] = try await cluster.get(path: path) != nil }
-            if exists[path] == false { orphans.insert(pod.uid) }
-        }
-        return orphans
-    }
-
     private func timeoutError(_ left: [Drain.Blocked], options: DrainOptions, cluster: any ClusterAccess) async throws -> SlipwayError {
         let budgets = try await cluster.disruptionBudgets()
         let parts = left.map { blocked -> String in
@@ -197,5 +185,25 @@ extension ClusterDriver {
                 + ", then run the same command again; the node is schedulable again; \(consent: .forceDrain) deletes such pods instead"
         return SlipwayError(
             .refused, doing: "draining the node", cause: "timed out after \(options.timeout): " + parts.joined(separator: "; "), hint: hint)
+    }
+}
+
+/// The DaemonSets of one drain. Each is read once.
+private actor DaemonSets {
+    private let cluster: any ClusterAccess
+    private var exists: [String: Bool] = [:]
+
+    init(_ cluster: any ClusterAccess) { self.cluster = cluster }
+
+    /// Returns the UIDs of pods whose DaemonSet was deleted. Nothing would recreate them.
+    func orphans(among pods: [PodObservation]) async throws -> Set<String> {
+        var orphans: Set<String> = []
+        for pod in pods {
+            guard let set = pod.controller, set.kind == "DaemonSet" else { continue }
+            let path = "/apis/\(set.apiVersion)/namespaces/\(pod.namespace)/daemonsets/\(set.name)"
+            if exists[path] == nil { exists[path] = try await cluster.get(path: path) != nil }
+            if exists[path] == false { orphans.insert(pod.uid) }
+        }
+        return orphans
     }
 }

@@ -19,7 +19,8 @@ extension ClusterDriver {
                 NodePatch.cordoned($0, run: runID, isExcludedFromLoadBalancers: false)
             }
             // The images of single pods are pulled on the nodes that the watch knows.
-            try await cordons.run { try await watch.refresh(from: wait.cluster, state: wait.state) }
+            let arrival = await watch.generation
+            try await cordons.run { try await watch.refresh(after: arrival, from: wait.cluster, state: wait.state, clock: context.run) }
             let evicted = Set(try await wait.cluster.pods(onNode: node.name).filter(isEvicted).guarded.keys)
             try await evict(from: wait, drainOptions(for: node.name, state: wait.state), where: isEvicted)
             try await applications?.settle(evicted.filter { !$0.isDaemonSet }, wait)

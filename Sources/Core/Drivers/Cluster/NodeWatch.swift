@@ -1,4 +1,5 @@
 import ClusterModel
+import Foundation
 
 /// A run's cache of all nodes. In a large cluster, it lists them once and then reads only changes, so that the cost of a cordon doesn't
 /// grow with the cluster.
@@ -12,14 +13,23 @@ actor NodeWatch {
     /// Nodes that this run has cordoned. A watch may lag behind the run's own changes.
     private var cordoned: Set<String> = []
 
-    /// Calls must not overlap.
-    func refresh(from cluster: any ClusterAccess, state: ClusterState) async throws {
+    /// The number of refreshes that have begun.
+    private(set) var generation = 0
+    /// The end of the last refresh, or nil if it hasn't succeeded.
+    private var refreshed: Date?
+
+    /// Refreshes the nodes, unless a refresh that began after `earlier` has just ended. A watch takes a second, so the cordons that
+    /// have queued up meanwhile share the next one. Calls must not overlap.
+    /// - Parameter earlier: the `generation` at which the caller began to wait for its turn.
+    func refresh(after earlier: Int, from cluster: any ClusterAccess, state: ClusterState, clock: RunContext) async throws {
+        if generation > earlier, let refreshed, abs(clock.now().timeIntervalSince(refreshed)) < 1 { return }
+        (generation, refreshed) = (generation + 1, nil)
         var changes = version == nil ? nil : try await cluster.nodeChanges(since: version)
         if changes == nil {
             changes = try await cluster.nodeChanges(since: nil)
             (available, open, balanced) = ([:], [:], [])
         }
-        version = changes?.version
+        (version, refreshed) = (changes?.version, clock.now())
         for name in changes?.deleted ?? [] {
             forget(name)
             cordoned.remove(name)
