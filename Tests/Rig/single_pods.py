@@ -113,6 +113,20 @@ def budget_forbids_the_rollout(cluster: Cluster) -> None:
 
 
 @story
+def webhook_for_deployments_is_down(cluster: Cluster) -> None:
+    with_single_pod(cluster)
+    path = "/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations"
+    cluster.api.send("POST", path, {"metadata": {"name": "down"}, "webhooks": [{
+        "name": "down.slipway.invalid", "clientConfig": {"url": "https://127.0.0.1:9"}, "sideEffects": "None",
+        "admissionReviewVersions": ["v1"], "namespaceSelector": {"matchLabels": {"kubernetes.io/metadata.name": cluster.namespace}},
+        "rules": [{"apiGroups": ["apps"], "apiVersions": ["v1"], "resources": ["deployments"], "operations": ["UPDATE"]}]}]})
+    cluster.resize("medium")
+    run = cluster.roll()
+    expect_no_harm(cluster)
+    assert run.code == 77 and run.says("starting a new pod first") and run.says("down.slipway.invalid")
+
+
+@story
 def start_first_is_off(cluster: Cluster) -> None:
     with_single_pod(cluster)
     spec = deployment(cluster)["spec"]

@@ -15,6 +15,11 @@ struct SinglePods {
         rollouts = StartFirst(applications, wait)
     }
 
+    /// Returns whether `prepare` may keep the pod.
+    func mayKeep(_ pod: PodObservation, statuses: [ApplicationStatus]) -> Bool {
+        rollouts.isNewPod(pod) || statuses.contains { $0.wanted == 1 && $0.application == pod.application }
+    }
+
     /// Takes the next step for pods that are due for eviction, and updates `kept`.
     /// - Throws: `.refused` if a pod turns out not to work elsewhere, unless the drain is forced.
     mutating func prepare(_ pods: [PodObservation], statuses: [ApplicationStatus]) async throws {

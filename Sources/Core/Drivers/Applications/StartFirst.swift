@@ -17,27 +17,37 @@ struct StartFirst {
     /// - Returns: what the pod waits for, or nil if it has to be evicted after all.
     /// - Throws: `.refused` if the new pod isn't ready in time, or if the API rejects the change.
     mutating func replace(_ pod: PodObservation, _ status: ApplicationStatus) async throws -> String? {
+        var failure = status.policy.failure
         let active = (status.pods ?? []).filter { !$0.isEnding }.map(\.uid)
         if status.policy.replacedPod == pod.uid {
             recordBegun(pod, status)
         } else if begun[pod.uid] == nil, status.policy.isSettled, active == [pod.uid] {
             let budgets = try await wait.cluster.disruptionBudgets(namespace: pod.namespace)
             guard status.policy.obstacle(toReplacing: pod, budgets: budgets) == nil else { return nil }
-            try await annotate(status, with: pod.uid)
-            recordBegun(pod, status)
-            keptSince[pod.uid] = nil
+            do {
+                try await annotate(status, with: pod.uid)
+                recordBegun(pod, status)
+                keptSince[pod.uid] = nil
+            } catch let error as SlipwayError where error.retry == .transient {
+                // A conflict, or a webhook that is down, must not hold up the other pods.
+                failure = error.cause
+            }
         }
-        if active.contains(pod.uid) { try await refuseIfOverdue(pod, status) }
-        let cause = status.policy.failure ?? status.unreadyPod?.waiting
+        if active.contains(pod.uid) { try await refuseIfOverdue(pod, status, failure: failure) }
+        let cause = failure ?? status.unreadyPod?.waiting
         return "its replacement starts first" + (cause.map { ": \(TerminalText.clean($0))" } ?? "")
+    }
+
+    /// Returns whether the pod is starting for one of this run's rollouts.
+    func isNewPod(_ pod: PodObservation) -> Bool {
+        guard !pod.isReady, pod.isStarting, begun[pod.uid] == nil, let application = pod.application else { return false }
+        return applications.state.withLock { $0.rolledOut.contains(application) }
     }
 
     /// Keeps the new pod of another node's rollout, which may become the only one at any moment.
     mutating func reasonToKeep(starting pod: PodObservation) -> String? {
-        guard pod.isStarting, begun[pod.uid] == nil, let application = pod.application,
-            applications.state.withLock({ $0.rolledOut.contains(application) }), secondsKept(pod) < ClusterDriver.pullTimeout / .seconds(1)
-        else { return nil }
-        return "it is about to replace the only pod of \(application)"
+        guard isNewPod(pod), secondsKept(pod) < ClusterDriver.pullTimeout / .seconds(1) else { return nil }
+        return "it is about to replace its Deployment's only pod"
     }
 
     /// Restores the pod template of each Deployment whose old pod still runs, which removes the new pod.
@@ -95,12 +105,13 @@ struct StartFirst {
         return now.timeIntervalSince(since)
     }
 
-    private mutating func refuseIfOverdue(_ pod: PodObservation, _ status: ApplicationStatus) async throws {
+    /// - Parameter failure: the reason why no new pod can be created, if there is one.
+    private mutating func refuseIfOverdue(_ pod: PodObservation, _ status: ApplicationStatus, failure: String?) async throws {
         let new = (status.pods ?? []).filter { $0.uid != pod.uid && !$0.isEnding }
         let waited = secondsKept(pod)
         let left = timeout(for: new, status) - waited
         let isReverted = begun[pod.uid] != nil && status.policy.replacedPod != pod.uid
-        let detail = status.policy.failure ?? (isReverted ? "something has removed the annotation \(RolloutPolicy.annotation)" : nil)
+        let detail = failure ?? (isReverted ? "something has removed the annotation \(RolloutPolicy.annotation)" : nil)
         let problem = "\(status.application) has no new pod that is ready" + (detail.map { ": \(TerminalText.clean($0))" } ?? "")
         let cluster = wait.cluster
         guard left > 0 else {

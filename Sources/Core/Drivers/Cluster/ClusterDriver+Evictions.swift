@@ -63,22 +63,23 @@ extension ClusterDriver {
                 case .evict(let due):
                     let (spared, held, statuses) =
                         (snapshot.isReady ? try await applications?.evictable(among: due, wait) : nil) ?? (due, [], [])
-                    if snapshot.isReady { try await singlePods?.prepare(spared, statuses: statuses) }
-                    let kept = snapshot.isReady ? singlePods?.kept ?? [:] : [:]
-                    let allowed = spared.filter { kept[$0.uid] == nil }
-                    if snapshot.isCordoned, allowed.contains(where: \.toleratesCordon) {
+                    if snapshot.isCordoned, spared.contains(where: \.toleratesCordon) {
                         _ = try await taint(name, cluster: cluster, context: context)
                     }
-                    let answers = try await evict(allowed, cluster: cluster)
+                    // Preparing single pods takes time, in which the guard's verdict on the others would go stale.
+                    let single = spared.filter { snapshot.isReady && singlePods?.mayKeep($0, statuses: statuses) == true }
+                    var answers = try await evict(spared.filter { !single.contains($0) }, from: name, cluster: cluster)
+                    try await singlePods?.prepare(single, statuses: statuses)
+                    let kept = singlePods?.kept ?? [:]
+                    answers += try await evict(single.filter { kept[$0.uid] == nil }, from: name, cluster: cluster)
                     let now = context.run.now()
                     for (pod, answer) in answers {
                         drain.answered(pod, answer, now: now)
                         guard answer == .accepted else { continue }
-                        applications?.recordEnded(pod, on: name)
                         // The members of a StatefulSet leave in turn, and each gets the whole time.
                         heldSince[pod.application] = nil
                     }
-                    for pod in spared { if let reason = kept[pod.uid] { drain.hold(pod, because: reason, now: now) } }
+                    for pod in single { if let reason = kept[pod.uid] { drain.hold(pod, because: reason, now: now) } }
                     for (pod, obstacle) in held {
                         // If the other pods can't be evicted, their obstacle is the one to report.
                         if let other = answers.first(where: { $0.0.application == pod.application && ![.accepted, .gone].contains($0.1) }) {
@@ -149,10 +150,14 @@ extension ClusterDriver {
         var orphans: Set<String>
     }
 
-    private func evict(_ pods: [PodObservation], cluster: any ClusterAccess) async throws -> [(PodObservation, EvictionResult)] {
+    private func evict(_ pods: [PodObservation], from node: String, cluster: any ClusterAccess) async throws -> [(
+        PodObservation, EvictionResult
+    )] {
         try await pods.concurrentMap(atOnce: pods.count) { pod -> (PodObservation, EvictionResult) in
             do {
-                return (pod, try await cluster.evict(pod))
+                let answer = try await cluster.evict(pod)
+                if answer == .accepted { applications?.recordEnded(pod, on: node) }
+                return (pod, answer)
             } catch let error as SlipwayError where error.retry == .transient {
                 // One failed eviction, for example because a webhook is down, must not affect the others.
                 return (pod, .failed(reason: error.cause))
