@@ -47,9 +47,16 @@ class API:
         return self.send("GET", path).get("items", [])
 
     def events(self, path: str, labels: str = "") -> Iterator[Object]:
-        connection = self.connect()
-        connection.request("GET", f"{path}?watch=1&timeoutSeconds=86400&labelSelector={labels}")
-        return map(json.loads, connection.getresponse())
+        """The server ends a watch that falls behind, so this continues from the last event."""
+        version = ""
+        while True:
+            connection = self.connect()
+            connection.request("GET", f"{path}?watch=1&timeoutSeconds=86400&labelSelector={labels}&resourceVersion={version}")
+            for event in map(json.loads, connection.getresponse()):
+                if event["type"] == "ERROR":
+                    raise OSError(f"the watch of {path} has ended: {event['object']['message']}")
+                version = event["object"]["metadata"]["resourceVersion"]
+                yield event
 
 
 class Watch:
@@ -70,7 +77,6 @@ class Watch:
                 del known[uid]
             self.objects = list(known.values())
             changed(self.objects)
-        raise OSError(f"the watch of {path} has ended")
 
 
 def holds_within(seconds: float, condition: Callable[[], object]) -> bool:
