@@ -4,10 +4,13 @@ import Subprocess
 import TestSupport
 import Testing
 
+private func succeeds(_ arguments: [String]) async throws -> Bool {
+    try await Subprocess.run(.name("env"), arguments: Arguments(arguments), output: .discarded).terminationStatus.isSuccess
+}
+
 /// Runs a program that has to succeed.
 func tool(_ arguments: String...) async throws {
-    let result = try await Subprocess.run(.name("env"), arguments: Arguments(arguments), output: .discarded)
-    try #require(result.terminationStatus.isSuccess, "\(arguments)")
+    try #require(try await succeeds(arguments), "\(arguments)")
 }
 
 /// Runs `body` with a private ssh-agent that holds these keys.
@@ -22,9 +25,8 @@ func withAgent(holding keys: [TestKey], in folder: String, _ body: (_ socket: St
     let pid = agent.processIdentifier
     defer { kill(pid, SIGKILL) }
     for key in keys {
-        let isAdded = await eventually(within: 60) {
-            (try? await tool("SSH_AUTH_SOCK=\(socket)", "ssh-add", "-q", key.path)) != nil
-        }
+        // The agent may not be listening yet.
+        let isAdded = try await eventually(within: 60) { try await succeeds(["SSH_AUTH_SOCK=\(socket)", "ssh-add", "-q", key.path]) }
         try #require(isAdded)
     }
     try await body(socket)
