@@ -163,6 +163,31 @@ import Testing
         }
     }
 
+    @Test func onlyALongListOfVolumesIsWatched() async throws {
+        func volume(_ name: String, _ version: Int = 1) -> String {
+            let term = #"{"matchExpressions":[{"key":"kubernetes.io/hostname","operator":"In","values":["n"]}]}"#
+            return #"{"metadata":{"name":"\#(name)","resourceVersion":"\#(version)"},"#
+                + #""spec":{"claimRef":{"name":"\#(name)"},"nodeAffinity":{"required":{"nodeSelectorTerms":[\#(term)]}}}}"#
+        }
+        func list(_ names: [String], next: String = "") -> MockResponse {
+            let items = names.map { volume($0) }.joined(separator: ",")
+            return .json(#"{"metadata":{"resourceVersion":"7","continue":"\#(next)"},"items":[\#(items)]}"#)
+        }
+        func watch(_ version: Int) -> String { "GET /api/v1/persistentvolumes?watch=true&resourceVersion=\(version)&timeoutSeconds=1" }
+        let page: [String] = (100..<600).map { "v\($0)" }
+        let events = #"{"type":"ADDED","object":\#(volume("new", 8))}\#n{"type":"DELETED","object":\#(volume("z", 9))}\#n"#
+        try await withMockServer([
+            ("GET /api/v1/persistentvolumes?limit=500", [list(page), list(page, next: "more"), list(["a"]), list(["b"])]),
+            ("GET /api/v1/persistentvolumes?limit=500&continue=more", [list(["z"])]),
+            (watch(7), [.json(events)]), (watch(9), [.json(""), .status(410, "Expired", "too old")]),
+        ]) { client, _ in
+            for expected in [page, page + ["z"], ["new"] + page, ["new"] + page, ["a"], ["b"]] {
+                let claims = try await client.boundVolumes(among: [NodeObservation(name: "n")]).map(\.claim)
+                #expect(claims == expected)
+            }
+        }
+    }
+
     @Test func listsPodsInAllOrOneNamespace() async throws {
         let pods = Recorded.list([Recorded.runningPod, Recorded.pendingPod], kind: "PodList")
         try await withMockServer([

@@ -9,13 +9,13 @@ import Testing
         -> BoundVolume?
     {
         let json = """
-            {"status": {"phase": "\(phase)"}, "spec": {"claimRef": {"namespace": "db", "name": "data"},
+            {"metadata": {"name": "pv"}, "status": {"phase": "\(phase)"}, "spec": {"claimRef": {"namespace": "db", "name": "data"},
              "persistentVolumeReclaimPolicy": "\(policy)",
              "nodeAffinity": {"required": {"nodeSelectorTerms": [{"\(list)": [{"key": "\(key)", "operator": "In", "values": ["one"]}]}]}}}}
             """
         // Without labels, like machines whose Node objects were deleted.
-        let nodes = [NodeObservation(name: "one"), NodeObservation(name: "two")]
-        return try JSONDecoder().decode(VolumeObject.self, from: Data(json.utf8)).bound(among: nodes)
+        var reach = VolumeReach(among: [NodeObservation(name: "one"), NodeObservation(name: "two")])
+        return try JSONDecoder().decode(VolumeObject.self, from: Data(json.utf8)).bound(in: &reach)
     }
 
     private let onDisk = BoundVolume(namespace: "db", claim: "data", nodes: ["one"], isOfMachine: true)
@@ -35,7 +35,8 @@ import Testing
              "spec": {"claimRef": {"namespace": "db", "name": "data"}, "hostPath": {"path": "/data"}, "nodeAffinity": {"required":
               {"nodeSelectorTerms": [{"matchExpressions": [{"key": "kubernetes.io/hostname", "operator": "In", "values": ["one"]}]}]}}}}
             """
-        let volume = try JSONDecoder().decode(VolumeObject.self, from: Data(json.utf8)).bound(among: [])
+        var reach = VolumeReach(among: [])
+        let volume = try JSONDecoder().decode(VolumeObject.self, from: Data(json.utf8)).bound(in: &reach)
         #expect(volume?.followsHost == (follows ? true : nil))
     }
 

@@ -69,6 +69,7 @@ class Cluster:
             self.monitor.begin([])
             self.clear(self.namespace)
             self.api.send("DELETE", "/api/v1/nodes")
+            self.api.send("DELETE", "/api/v1/persistentvolumes")
             self.generation += 1
             self.api.send("POST", "/api/v1/namespaces", {"metadata": {"name": self.namespace}})
             shutil.rmtree(self.home, ignore_errors=True)

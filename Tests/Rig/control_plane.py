@@ -58,7 +58,7 @@ class ControlPlane:
             "--bind-address=127.0.0.1", "--advertise-address=127.0.0.1", "--endpoint-reconciler-type=none", "--anonymous-auth=false",
             "--tls-cert-file=certificate", "--tls-private-key-file=key", "--client-ca-file=certificate",
             "--service-account-issuer=rig", "--service-account-key-file=certificate", "--service-account-signing-key-file=key",
-            "--service-cluster-ip-range=10.96.0.0/24", "--disable-admission-plugins=ServiceAccount",
+            "--service-cluster-ip-range=10.96.0.0/24", "--disable-admission-plugins=ServiceAccount,StorageObjectInUseProtection",
             "--enable-priority-and-fairness=false")
         wait_until("the API server responds", self.responds)
 

@@ -5,7 +5,7 @@ from collections.abc import Callable
 
 from api import holds_within, is_ready, wait_until
 from cluster import Cluster
-from workloads import App
+from workloads import HOST, App
 
 STORIES: dict[str, Callable[[Cluster], None]] = {}
 
@@ -237,6 +237,24 @@ def compressed_lists(cluster: Cluster) -> None:
     cluster.deploy(App("web", 2, pod_spec={"containers": [container]}))
     cluster.resize("medium")
     expect_clean_roll(cluster, "medium")
+
+
+@story
+def volume_appears_among_many(cluster: Cluster) -> None:
+    """Beyond one page of volumes, a drain learns of a new one from a watch."""
+    def add_volume(name: str, node: str) -> None:
+        on_node = {"matchExpressions": [{"key": HOST, "operator": "In", "values": [node]}]}
+        cluster.api.send("POST", "/api/v1/persistentvolumes", {"metadata": {"name": name}, "spec": {
+            "capacity": {"storage": "1Gi"}, "accessModes": ["ReadWriteOnce"], "local": {"path": "/data"},
+            "claimRef": {"namespace": "shop", "name": name}, "nodeAffinity": {"required": {"nodeSelectorTerms": [on_node]}}}})
+
+    cluster.create(nodes=(2, "small"))
+    for number in range(501):
+        add_volume(f"other-{number}", "elsewhere")
+    last = max(cluster.workers())
+    cluster.resize("medium")
+    run = cluster.roll("-o", "json", kill_at=lambda line: "step-started" in line and add_volume("orders", last))
+    assert run.code == 77 and run.says("shop/orders") and cluster.workers()[last] == "small"
 
 
 @story

@@ -49,12 +49,6 @@ extension KubernetesClient {
         var metadata: ObjectMetadata
     }
 
-    public func boundVolumes(among nodes: [NodeObservation]) async throws -> [BoundVolume] {
-        try await reporting("listing the volumes") {
-            try await list(VolumeObject.self, at: APIPath.volumes).compactMap { $0.bound(among: nodes) }
-        }
-    }
-
     /// Items per page.
     static let pageSize = 500
 

@@ -1,9 +1,25 @@
 public import ClusterModel
 
 extension KubernetesClient {
+    /// A shorter list is faster to read again than to watch.
+    private static let fewestWatchedNodes = 100
+
     public func nodes() async throws -> [NodeObservation] {
         try await reporting("listing the nodes") {
             try await list(NodeObject.self, at: APIPath.nodes).map(\.observation)
+        }
+    }
+
+    public func nodeChanges(since version: String?) async throws -> NodeChanges? {
+        try await reporting("listing the nodes") { () async throws -> NodeChanges? in
+            guard let version else {
+                let list = try await versionedList(APIRequest(.get, APIPath.nodes), keeping: \NodeObject.observation)
+                let isWatched = list.items.count >= Self.fewestWatchedNodes
+                return NodeChanges(version: isWatched ? list.version : nil, changed: list.items)
+            }
+            return try await changes(to: NodeObject.self, at: APIPath.nodes, since: version).map {
+                NodeChanges(version: $0.version, changed: $0.changed.map(\.observation), deleted: $0.deleted)
+            }
         }
     }
 

@@ -1,4 +1,5 @@
 public import ClusterModel
+import Synchronization
 
 /// A Kubernetes API client with one connection pool and one client certificate.
 ///
@@ -12,6 +13,7 @@ public final class KubernetesClient: ClusterAccess {
 
     let transport: APITransport
     let discovery: Discovery
+    let knownVolumes = Mutex<VolumeList?>(nil)
     let limits: Limits
     let context: RunContext
 

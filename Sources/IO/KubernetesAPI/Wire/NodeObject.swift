@@ -1,7 +1,7 @@
 import ClusterModel
 
 /// The fields of a core/v1 `Node` that Slipway reads. Fields that may be missing during registration are optional.
-struct NodeObject: Decodable, Sendable {
+struct NodeObject: WatchedObject {
     struct Spec: Decodable, Sendable {
         struct TaintObject: Decodable, Sendable {
             var key: String

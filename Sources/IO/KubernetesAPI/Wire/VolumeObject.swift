@@ -1,7 +1,7 @@
 import ClusterModel
 
 /// The fields of a core/v1 `PersistentVolume` that determine which nodes can use it.
-struct VolumeObject: Decodable, Sendable {
+struct VolumeObject: WatchedObject {
     struct Spec: Decodable, Sendable {
         struct Claim: Decodable, Sendable {
             var namespace: String?
@@ -19,12 +19,12 @@ struct VolumeObject: Decodable, Sendable {
 
     /// A selector that matches a node if all requirements of any one term match.
     struct Selector: Decodable, Sendable { var nodeSelectorTerms: [Term] }
-    struct Term: Decodable, Sendable {
+    struct Term: Decodable, Hashable, Sendable {
         var matchExpressions: [Expression]?
         /// Kubernetes supports only `metadata.name` here.
         var matchFields: [Expression]?
     }
-    struct Expression: Decodable, Sendable {
+    struct Expression: Decodable, Hashable, Sendable {
         var key: String
         var `operator`: String
         var values: [String]?
@@ -32,14 +32,16 @@ struct VolumeObject: Decodable, Sendable {
 
     struct Status: Decodable, Sendable { var phase: String? }
 
+    var metadata: ObjectMetadata
     var spec: Spec
     var status: Status?
     private let isHostVolume: Bool
 
-    private enum CodingKeys: CodingKey { case spec, status }
+    private enum CodingKeys: CodingKey { case metadata, spec, status }
 
     init(from decoder: any Decoder) throws {
         let container = try decoder.container(keyedBy: CodingKeys.self)
+        metadata = try container.decode(ObjectMetadata.self, forKey: .metadata)
         spec = try container.decode(Spec.self, forKey: .spec)
         status = try container.decodeIfPresent(Status.self, forKey: .status)
         // Decoding a whole object is slow, and a cloud's volumes never qualify.
@@ -49,14 +51,13 @@ struct VolumeObject: Decodable, Sendable {
 
 extension VolumeObject {
     /// Returns nil if the volume is unclaimed or reachable from every node.
-    func bound(among nodes: [NodeObservation]) -> BoundVolume? {
+    func bound(in reach: inout VolumeReach) -> BoundVolume? {
         // A released volume still names its claim. Its data matters only if the owner chose to retain it.
         guard status?.phase != "Released" || spec.persistentVolumeReclaimPolicy == "Retain", let claim = spec.claimRef,
             let terms = spec.nodeAffinity?.required?.nodeSelectorTerms
         else { return nil }
         var volume = BoundVolume(
-            namespace: claim.namespace ?? "", claim: claim.name ?? "",
-            nodes: nodes.filter { node in terms.contains { $0.fits(node) } }.map(\.name).sorted(),
+            namespace: claim.namespace ?? "", claim: claim.name ?? "", nodes: reach.nodes(fitting: terms),
             isOfMachine: terms.contains { $0.expressions.contains(where: \.selectsMachines) })
         if isHostVolume { volume.followsHost = true }
         return volume
@@ -64,29 +65,28 @@ extension VolumeObject {
 }
 
 extension VolumeObject.Term {
-    fileprivate var expressions: [VolumeObject.Expression] { (matchExpressions ?? []) + (matchFields ?? []) }
-
-    fileprivate func fits(_ node: NodeObservation) -> Bool {
-        expressions.allSatisfy { expression in
-            let value = node.labels[expression.key]
-            // A machine whose Node was deleted has no labels left, and its disk is found by its name.
-            let isListed = (value ?? (expression.selectsMachines ? node.name : nil)).map { (expression.values ?? []).contains($0) } ?? false
-            return switch expression.operator {
-            case "In": isListed
-            case "NotIn": !isListed
-            case "Exists": value != nil
-            case "DoesNotExist": value == nil
-            // Numeric comparisons are assumed to match.
-            default: true
-            }
-        }
-    }
+    var expressions: [VolumeObject.Expression] { (matchExpressions ?? []) + (matchFields ?? []) }
 }
 
 extension VolumeObject.Expression {
     /// Each storage driver has its own key for a node. An unknown key counts as one, because the opposite mistake would lose data.
-    fileprivate var selectsMachines: Bool {
+    var selectsMachines: Bool {
         let name = key.split(separator: "/").last ?? ""
         return !name.contains("zone") && !name.contains("region") && name != "os" && name != "arch"
+    }
+
+    /// Returns the node's value for the key. A machine whose Node was deleted has no labels left, and its disk is found by its name.
+    func value(of node: NodeObservation) -> String? { node.labels[key] ?? (selectsMachines ? node.name : nil) }
+
+    func fits(_ node: NodeObservation) -> Bool {
+        let isListed = value(of: node).map { (values ?? []).contains($0) } ?? false
+        return switch self.operator {
+        case "In": isListed
+        case "NotIn": !isListed
+        case "Exists": node.labels[key] != nil
+        case "DoesNotExist": node.labels[key] == nil
+        // Numeric comparisons are assumed to match.
+        default: true
+        }
     }
 }
