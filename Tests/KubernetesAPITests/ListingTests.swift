@@ -60,6 +60,36 @@ import Testing
         }
     }
 
+    /// The API writes a custom resource's items before the list's metadata.
+    @Test(arguments: [true, false]) func pagesKeepTheirOrder(areItemsFirst: Bool) async throws {
+        let sizes = [500, 1, 300, 0, 2]
+        let plans = sizes.enumerated().map { number, size -> (String, [MockResponse]) in
+            let item = #"{"metadata":{"continue":"decoy"},"items":\#(number)}"#
+            let items = #""items":[\#(Array(repeating: item, count: size).joined(separator: ","))]"#
+            let metadata = #""metadata":{"continue":"\#(number == sizes.count - 1 ? "" : "page\(number + 1)")"}"#
+            let query = number == 0 ? "" : "&continue=page\(number)"
+            return (
+                "GET /apis/example.com/v1/fleet?limit=500\(query)",
+                [.json(areItemsFirst ? "{\(items),\(metadata)}" : "{\(metadata),\(items)}")]
+            )
+        }
+        let expected: [Int] = sizes.enumerated().flatMap { Array(repeating: $0.offset, count: $0.element) }
+        try await withMockServer(plans) { client, _ in
+            let numbers = try await client.get(path: "/apis/example.com/v1/fleet")?["items"]?.elements.compactMap { $0["items"]?.number }
+            #expect(numbers == expected)
+        }
+    }
+
+    @Test func damagedPageFailsTheList() async throws {
+        try await withMockServer([
+            ("GET /api/v1/nodes?limit=500", [.json(#"{"metadata":{"continue":"more"},"items":[{"metadata":"#)]),
+            ("GET /api/v1/nodes?limit=500&continue=more", [.json(Recorded.list([Recorded.bareNode("a")]))]),
+        ]) { client, _ in
+            let error = await #expect(throws: SlipwayError.self) { try await client.nodes() }
+            #expect(error?.cause.contains("not valid JSON") == true)
+        }
+    }
+
     @Test func listRestartsWhenContinueTokenExpires() async throws {
         try await withMockServer([
             (

@@ -52,6 +52,9 @@ extension KubernetesClient {
     /// Items per page.
     static let pageSize = 500
 
+    /// How many pages may still be decoding when the next is requested.
+    private static let pagesAhead = 2
+
     /// How often a list starts over because its snapshot has expired.
     private static let restartLimit = 2
 
@@ -69,26 +72,38 @@ extension KubernetesClient {
     }
 
     /// Returns all items of a list and the resource version that a watch can start from.
-    /// - Parameter keeping: reduces each item as its page arrives, so that only one page is in memory in full.
-    func versionedList<Item: Decodable, Kept>(
-        _ request: APIRequest, keeping: (Item) -> Kept
+    /// - Parameter keeping: reduces each item as its page arrives, so that only a few pages are in memory in full.
+    func versionedList<Item: Decodable & Sendable, Kept: Sendable>(
+        _ request: APIRequest, keeping: @escaping @Sendable (Item) -> Kept
     ) async throws -> (items: [Kept], version: String?) {
-        var items: [Kept] = []
-        var next: String?
-        var restarts = 0
-        while true {
-            let page: ListPage<Item>
-            do {
-                page = try await send(request.page(of: Self.pageSize, after: next)).decoded(ListPage<Item>.self)
-            } catch KubernetesAPIError.refused(let failure) where failure.status == 410 && next != nil && restarts < Self.restartLimit {
-                // A single request couldn't expire, but that of a large cluster would exceed the limits on size and time.
-                (items, next, restarts) = ([], nil, restarts + 1)
-                continue
+        // Decoding a page takes longer than fetching the next, so the two overlap.
+        try await withThrowingTaskGroup(of: (number: Int, items: [Kept]).self) { decoders in
+            var pages: [[Kept]] = []
+            var running = 0
+            var next: String?
+            var restarts = 0
+            while true {
+                let response: APIResponse
+                do {
+                    response = try await send(request.page(of: Self.pageSize, after: next))
+                } catch KubernetesAPIError.refused(let failure) where failure.status == 410 && next != nil && restarts < Self.restartLimit {
+                    // A single request couldn't expire, but that of a large cluster would exceed the limits on size and time.
+                    try await decoders.waitForAll()
+                    (pages, running, next, restarts) = ([], 0, nil, restarts + 1)
+                    continue
+                }
+                let (head, number) = (try response.listHead(), pages.count)
+                pages.append([])
+                decoders.addTask { (number, try response.decoded(ListPage<Item>.self).items.map(keeping)) }
+                running += 1
+                while running > (head.next == nil ? 0 : Self.pagesAhead), let decoded = try await decoders.next() {
+                    pages[decoded.number] = decoded.items
+                    running -= 1
+                }
+                guard let following = head.next else { return (pages.flatMap(\.self), head.resourceVersion) }
+                guard following != next else { throw KubernetesAPIError.unreadable("a list repeats its continue token") }
+                next = following
             }
-            items += page.items.map(keeping)
-            guard let following = page.next else { return (items, page.resourceVersion) }
-            guard following != next else { throw KubernetesAPIError.unreadable("a list repeats its continue token") }
-            next = following
         }
     }
 }

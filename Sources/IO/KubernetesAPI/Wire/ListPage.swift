@@ -1,3 +1,5 @@
+import Foundation
+
 /// One page of any list.
 struct ListPage<Item: Decodable>: Decodable {
     var items: [Item]
@@ -16,5 +18,22 @@ struct ListPage<Item: Decodable>: Decodable {
         resourceVersion = try metadata.decodeIfPresent(String.self, forKey: .resourceVersion)
         let token = try metadata.decodeIfPresent(String.self, forKey: .next)
         next = token?.isEmpty == true ? nil : token
+    }
+}
+
+extension APIResponse {
+    struct SkippedItem: Decodable {
+        init(from decoder: any Decoder) {}
+    }
+
+    /// Returns a page's continue token and version. The API writes them before the items, except for custom resources, so the first few
+    /// bytes are usually enough.
+    func listHead() throws -> ListPage<SkippedItem> {
+        if let items = body.prefix(4096).firstRange(of: Data(#""items":"#.utf8)),
+            let head = try? JSONDecoder().decode(ListPage<SkippedItem>.self, from: body[..<items.upperBound] + Data("null}".utf8))
+        {
+            return head
+        }
+        return try decoded(ListPage<SkippedItem>.self)
     }
 }
