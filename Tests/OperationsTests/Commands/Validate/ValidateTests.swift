@@ -259,6 +259,23 @@ import Testing
         }
     }
 
+    @Test func waitingPausesLongerInALargeCluster() async throws {
+        try await Harness.withCluster { harness in
+            harness.simulator.machine(Harness.worker) { $0.services[.kubelet] = "inactive" }
+            let finished = (1...4000).map {
+                PodObservation(
+                    namespace: "jobs", name: "job-\($0)", uid: "\($0)", node: nil, phase: "Succeeded", isReady: false, podIP: nil,
+                    labels: [:])
+            }
+            harness.simulator.network(try await harness.uid) { $0.pods += finished }
+            let start = harness.context.run.now()
+            _ = try await ValidateCluster(harness.context).waiting("demo", timeout: .seconds(600)) { _ in
+                harness.simulator.machine(Harness.worker) { $0.services[.kubelet] = "active" }
+            }
+            #expect(harness.context.run.now().timeIntervalSince(start) >= 4)
+        }
+    }
+
     @Test func waitingEndsWithAnInterrupt() async throws {
         try await Harness.withCluster { harness in
             harness.simulator.machine(Harness.worker) { $0.services[.kubelet] = "inactive" }

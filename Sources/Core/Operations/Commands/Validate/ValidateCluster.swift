@@ -155,7 +155,9 @@ public struct ValidateCluster: Sendable {
                 throw SlipwayError(
                     .tryAgain, at: Address(.cluster, name), doing: "waiting for the cluster to be healthy", cause: "interrupted")
             }
-            try await context.run.pause(ObservationPace.pause(report.isHealthy ? interval : .seconds(1), on: provider))
+            let pods = inspection.observation.cluster.workload?.pods.count ?? 0
+            try await context.run.pause(
+                ObservationPace.pause(report.isHealthy ? interval : ObservationPace.pause(afterReading: pods), on: provider))
         }
     }
 }
