@@ -47,7 +47,8 @@ import Testing
             for _ in 1...2 {
                 let failure = await #expect(throws: RunFailure.self) { _ = try await roll(update, context) }
                 #expect(failure?.report.errors.first?.code == .refused)
-                #expect(failure?.report.errors.first?.hint?.text.contains("pools.nodes.instanceType=local.small") == true)
+                let wayBack = "slipway set cluster demo pools.nodes.instanceType=local.small, then slipway reconcile cluster demo --yes"
+                #expect(failure?.report.errors.first?.hint?.text.hasSuffix(wayBack) == true)
             }
             #expect(harness.simulator.changes.all("api evict").count == 1)
             #expect(harness.simulator.changes.all("deleteMachine").count == (update.maxSurge == .count(0) ? 1 : 0))

@@ -62,13 +62,13 @@ final class HarmedApplications: Sendable {
 }
 
 extension SlipwayError {
-    /// Adds the command that takes a resize back to the hint, if there is one.
+    /// Adds the commands that take a resize back to the hint, if there are any.
     func addingWayBack(to baseline: Baseline?, from state: ClusterState) -> SlipwayError {
-        guard let back = (baseline ?? Baseline(sizesIn: state, towards: state.desired.spec)).commandTakingBack(state.desired) else {
+        guard let back = (baseline ?? Baseline(sizesIn: state, towards: state.desired.spec)).wayBack(from: state.desired) else {
             return self
         }
         var error = self
-        error.hint = "\(hint ?? ""); to go back, first run: \(back)"
+        error.hint = "\(hint ?? ""); \(back)"
         return error
     }
 }

@@ -100,9 +100,7 @@ extension Baseline {
     }
 
     fileprivate func remedy(for application: Application, in state: ClusterState) -> Advice {
-        let back: Advice? = commandTakingBack(state.desired).map {
-            "; to go back: \($0), then \(slipway: "reconcile cluster \(state.name) --yes")"
-        }
+        let back: Advice? = wayBack(from: state.desired).map { "; \($0)" }
         return
             "fix the pods, or scale the application down\(back ?? ""); to accept the loss: \(application.exemption(using: state.kubectl))"
     }

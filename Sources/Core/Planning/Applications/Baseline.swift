@@ -83,15 +83,17 @@ public struct Baseline: Codable, Sendable, Equatable {
     /// Returns whether the spec gives every resized pool its former size again.
     public func isTakenBack(by spec: ClusterSpec) -> Bool { !formerSizes.isEmpty && formerSizes.allSatisfy { spec.has($1, in: $0) } }
 
-    /// Returns the command that stores the former sizes, or nil if `set` can't take the change back.
-    public func commandTakingBack(_ cluster: Cluster) -> Advice? {
+    /// Returns the commands that bring back the former sizes, or nil if `set` can't take the change back.
+    public func wayBack(from cluster: Cluster) -> Advice? {
         var assignments: [String] = []
         for (name, size) in formerSizes.sorted(by: { $0.key < $1.key }) {
             guard let pool = cluster.spec.pools.first(where: { $0.name == name }), pool.hosts == nil else { return nil }
             if !pool.instanceTypes.contains(size.instanceType) { assignments.append("pools.\(name).instanceType=\(size.instanceType)") }
             if !pool.scales, pool.count < size.count { assignments.append("pools.\(name).count=\(size.count)") }
         }
-        return assignments.isEmpty ? nil : "\(slipway: "set cluster \(cluster.name) \(words: assignments)")"
+        guard !assignments.isEmpty else { return nil }
+        let set: Advice = "\(slipway: "set cluster \(cluster.name) \(words: assignments)")"
+        return "to go back: \(set), then \(slipway: "reconcile cluster \(cluster.name) --yes")"
     }
 }
 
