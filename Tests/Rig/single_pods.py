@@ -1,6 +1,8 @@
 """Stories about applications with one pod, and about soaking."""
 
 import json
+import signal
+from pathlib import Path
 
 from api import Object, is_ready, wait_until
 from cluster import Cluster
@@ -173,3 +175,13 @@ def rerun_soaks_again(cluster: Cluster) -> None:
         run = cluster.roll(kill_at=lambda line, app=app, moved=moved: "soaking for" in line and app.unready.add(moved))
         assert run.code == 77 and run.says("soaking the moved") and machines.keys() <= cluster.workers().keys() and not is_cordoned(cluster)
         assert len(before & uids(cluster)) == sum(map(is_ready, cluster.pods())) == 1
+
+
+@story
+def check_ends_with_slipway(cluster: Cluster) -> None:
+    cluster.create(nodes=(1, "small"))
+    cluster.resize("medium")
+    # The command's grandparent is Slipway.
+    assert cluster.roll("--check", "echo $$ >check; kill -KILL $(cut -d ' ' -f 4 /proc/$PPID/stat); exec sleep 600").code == -signal.SIGKILL
+    process = Path("/proc", (cluster.home / "check").read_text().strip())
+    wait_until("the check has ended", lambda: not (process / "exe").exists())

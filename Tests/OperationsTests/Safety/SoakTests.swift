@@ -19,8 +19,9 @@ import Testing
         UpdateSpec(), UpdateSpec(strategy: .inPlace), UpdateSpec(maxSurge: .count(0), maxUnavailable: .count(1)),
     ]
 
-    private func roll(_ update: UpdateSpec, _ context: OperationContext) async throws -> Plan {
+    private func roll(_ update: UpdateSpec, _ context: OperationContext, isAutoscaled: Bool = false) async throws -> Plan {
         var spec = Fixtures.cluster(workers: 3)
+        if isAutoscaled { (spec.spec.pools[0].minimum, spec.spec.pools[0].maximum) = (3, 5) }
         spec.spec.pools[0].instanceType = "local.medium"
         spec.spec.pools[0].update = update
         spec.spec.pools[0].update.soak = Seconds(600)
@@ -33,6 +34,40 @@ import Testing
             let plan = try await roll(update, harness.context)
             #expect(plan.notes?.last?.text == "time: pool nodes soaks for 10m after each drain, which adds at least \(minutes)m")
             #expect(harness.context.run.now().timeIntervalSince(start) >= Double(minutes * 60))
+        }
+    }
+
+    @Test(arguments: [true, false]) func autoscalerMayNotRemoveASoakingNode(isAutoscaled: Bool) async throws {
+        try await Self.created.copy { harness in
+            var context = harness.context
+            let marks = CallLog()
+            context.emit = { event in
+                guard event.message.hasPrefix("soaking for") else { return }
+                let drained = harness.simulator.with { $0.networks.values.flatMap(\.nodes) }.filter(\.unschedulable)
+                for node in drained { marks.add(node.annotations["cluster-autoscaler.kubernetes.io/scale-down-disabled"] ?? "none") }
+            }
+            _ = try await roll(UpdateSpec(), context, isAutoscaled: isAutoscaled)
+            #expect(marks.all == Array(repeating: isAutoscaled ? "true" : "none", count: 3))
+        }
+    }
+
+    @Test func rerunCountsAnApplicationThatHasRecovered() async throws {
+        try await Self.created.copy { harness in
+            var context = harness.context
+            let uid = try await harness.uid
+            harness.simulator.network(uid) { $0.deploy(Simulator.Workload("blog", replicas: 1), on: [Harness.worker]) }
+            @Sendable func setBlog(isReady: Bool) {
+                harness.simulator.network(uid) { network in
+                    for index in network.pods.indices where network.pods[index].labels["app"] == "blog" {
+                        network.pods[index].isReady = isReady
+                    }
+                }
+            }
+            context.emit = { if $0.message.hasPrefix("soaking for") { setBlog(isReady: false) } }
+            await #expect(throws: RunFailure.self) { _ = try await roll(UpdateSpec(), context) }
+            harness.events.watch { if $0.kind == .stepStarted { setBlog(isReady: true) } }
+            _ = try await roll(UpdateSpec(), harness.context)
+            #expect(harness.events.all.last?.message == "2 applications were running before, and all are running now")
         }
     }
 

@@ -30,6 +30,8 @@ extension ClusterSession {
             reach.allSatisfy { $0?.isDisjoint(with: formerNodes[application] ?? []) == true }
         }
         let excused = isWaived ? before : bystanders.union(given)
+        // These were down when a rerun began. The baseline's own check decides whether they fail the command.
+        let harmed = Set((await memory.baseline?.entries ?? []).map(\.application)).subtracting(before)
         let latest = Mutex<(count: Int, down: [ApplicationStatus])>((0, []))
         let failed = try await awaitingApplications(in: cluster) {
             let running = try await cluster.pods(namespace: nil).filter(\.isServing).byApplication
@@ -38,7 +40,8 @@ extension ClusterSession {
             let wanted = try await missing.concurrentMap { try await ApplicationStatus.read($0, from: cluster) }
                 .compactMap(\.self).filter { $0.wanted > 0 }
             let down = wanted.filter { !$0.isRunning }
-            latest.withLock { $0 = (before.count - missing.count + wanted.count, down) }
+            let recovered = harmed.count { running[$0] != nil }
+            latest.withLock { $0 = (before.count - missing.count + wanted.count + recovered, down) }
             return down.filter { !excused.contains($0.application) }.map { ($0, "\($0.application) has no ready pod") }
         }
         let (count, down) = latest.withLock { $0 }
