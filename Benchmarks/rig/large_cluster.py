@@ -1,4 +1,4 @@
-"""Many simulated machines on the rig's control plane, with 30 pods on each worker."""
+"""Many simulated machines on the rig's control plane, with 30 pods and three volumes for each worker."""
 
 import json
 import os
@@ -13,11 +13,12 @@ from pathlib import Path
 from api import Object, holds_within, is_ready
 from control_plane import TIED, ControlPlane
 from link import Link
-from objects import LIVE, digest, node_status, running_status, template
+from objects import LIVE, ZONE, digest, node_status, running_status, template, volume
 from workloads import HOST, POOL, collection
 
 BOOT_SECONDS, START_SECONDS, STOP_SECONDS = 5, 3, 2
 DAEMONS, PODS_PER_NODE, REPLICAS, APPS_PER_NAMESPACE = 5, 30, 5, 20
+VOLUMES_PER_NODE = 3
 
 
 @dataclass
@@ -64,22 +65,24 @@ class LargeCluster:
         else:
             self.api.send("PATCH", f"{path}/status", {"status": running_status(pod)})
 
-    def grow(self, surge: int | str = 1, **pools: int) -> list[str]:
+    def grow(self, count: int, surge: int | str = 1) -> list[str]:
         """Creates the machines on the simulator alone, copies their nodes to the API server, and returns the new workers."""
         (self.home / "spec.yaml").write_text(json.dumps({
             "apiVersion": "slipway.dev/v1alpha1", "kind": "Cluster", "metadata": {"name": "rig"},
             "spec": {
-                "cloud": {"provider": "simulated"}, "assets": {"source": "/mirror"}, "addons": [], "network": {"podCIDR": "10.128.0.0/12"},
-                "pools": [
-                    {"name": name, "count": count, "instanceType": "local.small", "update": {"maxSurge": surge}}
-                    for name, count in pools.items()]}}))
+                "cloud": {"provider": "simulated", "local": {"cidr": "100.96.0.0/20"}}, "network": {"podCIDR": "10.128.0.0/12"},
+                "assets": {"source": "/mirror"}, "addons": [],
+                "pools": [{"name": "nodes", "count": count, "instanceType": "local.small", "update": {"maxSurge": surge}}]}}))
         self.run(self.program, "apply", "-f", "spec.yaml", "--yes", SLIPWAY_SIMULATED_BENCHMARK="0")
         with (self.home / "world").open() as world:
             (network,) = json.loads(world.readline())["contents"]["networks"].values()
         new = {node["name"]: node for node in network["nodes"] if node["name"] not in self.nodes}
         self.nodes |= new
         list(self.writers.map(self.register, new.values()))
-        return [name for name, node in new.items() if node["labels"][POOL] in pools]
+        workers = [name for name, node in new.items() if node["labels"][POOL] == "nodes"]
+        disks = [volume(f"{name}-{number}", new[name]["labels"][ZONE]) for name in workers for number in range(VOLUMES_PER_NODE)]
+        list(self.writers.map(lambda disk: self.api.send("POST", "/api/v1/persistentvolumes", disk), disks))
+        return workers
 
     def register(self, node: Object) -> None:
         # Without controllers, nothing else would remove the taint that a new node gets.
@@ -100,7 +103,7 @@ class LargeCluster:
         self.api.send("POST", "/api/v1/namespaces", {"metadata": {"name": name}})
         return name
 
-    def fill(self, nodes: list[str], pods_per_node: int) -> None:
+    def fill(self, nodes: list[str]) -> None:
         """Creates running pods directly. They have no controller, so they must never move."""
         def create(number: int) -> None:
             app, namespace = f"app-{number}", self.namespace(f"idle-{len(self.nodes)}", number)
@@ -112,11 +115,11 @@ class LargeCluster:
                 pod["spec"]["nodeName"] = nodes[(number * REPLICAS + replica) % len(nodes)]
                 self.report(self.api.send("POST", f"/api/v1/namespaces/{namespace}/pods", pod))
 
-        list(self.writers.map(create, range(len(nodes) * pods_per_node // REPLICAS)))
+        list(self.writers.map(create, range(len(nodes) * PODS_PER_NODE // REPLICAS)))
 
-    def deploy(self, rolled: int, workers: int) -> None:
-        """Creates the DaemonSets, and the Deployments of the pool that is rolled."""
-        deployments = rolled * (PODS_PER_NODE - DAEMONS) // REPLICAS
+    def deploy(self, workers: int) -> None:
+        """Creates the DaemonSets and the Deployments, and waits for their pods."""
+        deployments = workers * (PODS_PER_NODE - DAEMONS) // REPLICAS
         for number, kind in enumerate(["DaemonSet"] * DAEMONS + ["Deployment"] * deployments):
             app, is_daemon = f"app-{number}", kind == "DaemonSet"
             spec = {"selector": {"matchLabels": {"app": app}}, "template": template(app, None if is_daemon else "nodes", is_live=True)}

@@ -8,6 +8,7 @@ from workloads import POOL
 
 # The label of the pods that have a real controller.
 LIVE = "live"
+ZONE = "topology.kubernetes.io/zone"
 
 
 def digest(text: str) -> str:
@@ -23,6 +24,18 @@ def node_status(name: str, version: str, addresses: list[str]) -> Object:
         "conditions": [{"type": kind, "status": status, "lastHeartbeatTime": now()} for kind, status in conditions.items()],
         "images": [{"names": [f"{image}@sha256:{digest(image)}", f"{image}:1"], "sizeBytes": 90_000_000} for image in images],
         "nodeInfo": {"kubeletVersion": version, "machineID": digest(name)[:32], "bootID": digest(name)[32:]}}
+
+
+def volume(name: str, zone: str) -> Object:
+    """Returns a cloud's disk, which every drain has to tell from one on the machine."""
+    in_zone = {"key": ZONE, "operator": "In", "values": [zone]}
+    return {
+        "metadata": {"name": f"pvc-{digest(name)[:36]}", "annotations": {"pv.kubernetes.io/provisioned-by": "disks.invalid"}},
+        "spec": {
+            "capacity": {"storage": "10Gi"}, "accessModes": ["ReadWriteOnce"], "storageClassName": "standard",
+            "csi": {"driver": "disks.invalid", "volumeHandle": f"vol-{digest(name)[36:53]}", "fsType": "ext4"},
+            "claimRef": {"namespace": "default", "name": name, "uid": digest(name)[28:]},
+            "nodeAffinity": {"required": {"nodeSelectorTerms": [{"matchExpressions": [in_zone]}]}}}}
 
 
 def template(app: str, pool: str | None, is_live: bool) -> Object:
