@@ -164,6 +164,7 @@ import Testing
                 let run = await shell.run([verb, "cluster", "demo"])
                 #expect(run.code == 75 && run.messages.contains(owner.id), "\(verb): \(run.messages)")
             }
+            #expect(await shell.run("plan", "cluster", "demo", "--lock-timeout", "1s").messages.contains("waiting for the lock"))
             #expect(await shell.run("set", "cluster", "demo", "deletionProtection=true").code == 75)
             #expect(await shell.run("get", "clusters").code == 0, "reading needs no lock")
             await session.release()

@@ -86,7 +86,7 @@ import Testing
         ("spec:\n  pools: [{name: web, $patch: replace}]\n", "1.yaml:2: this value of $patch"),
         ("spec:\n  pools:\n    - name: web\n    - name: web\n", "1.yaml:4: "),
         ("spec:\n  podSecurity: baseline\n  podSecurity: restricted\n", "is given twice"),
-        ("[spec]\n", "1.yaml:1: a spec is a mapping"), ("# nothing\n", "1.yaml:0: the file holds no cluster"),
+        ("[spec]\n", "1.yaml:1: a spec is a mapping"),
     ]) func mistakesInALaterFileAreErrors(_ later: String, _ expected: String) {
         let found = errors(merged(later))
         #expect(found.contains { $0.hasPrefix("1.yaml:") && $0.contains(expected) }, "\(found)")

@@ -29,11 +29,17 @@ public enum Manifests {
         manifest.objects?.outline ?? (try? documents(yaml: manifest.content)) ?? []
     }
 
+    /// Parsing more takes minutes. The largest common chart has a fortieth of this.
+    private static let maximumValues = 250_000
+
     /// Returns the mappings in a file with a chart's values.
     /// - Throws: `.invalidSpec`, without quoting the text.
     public static func values(yaml text: String) throws -> [JSONValue] {
         func refusal(_ cause: String, line: Int?, _ hint: Advice? = nil) -> SlipwayError {
             SlipwayError(.invalidSpec, doing: "reading a chart's values", cause: cause + (line.map { ", on line \($0)" } ?? ""), hint: hint)
+        }
+        guard text.utf8.count(where: { $0 == UInt8(ascii: "\n") || $0 == UInt8(ascii: ",") }) <= maximumValues else {
+            throw refusal("it has more than \(maximumValues) lines or items", line: nil, "put large data into the chart's own files")
         }
         let documents: [KubernetesText.Document]
         do {

@@ -258,7 +258,7 @@ private struct SimulatedAPI: ClusterAccess {
             return .object(members)
         }
         guard ["Deployment", "StatefulSet", "DaemonSet"].contains(members["kind"]?.text) else { return found }
-        let replicas = members["spec"]?["replicas"] ?? 1
+        let replicas = JSONValue.int(members["spec"]?["replicas"]?.number ?? 1)
         members["status"] = [
             "updatedReplicas": replicas, "availableReplicas": replicas, "readyReplicas": replicas, "desiredNumberScheduled": 1,
             "updatedNumberScheduled": 1, "numberAvailable": 1,

@@ -161,7 +161,8 @@ enum PlanVerb: String, CaseIterable {
         switch step.action.name {
         // The step also repairs and updates an existing network, and its reason then says what it found.
         case .ensureNetwork: self = step.reason.old == nil ? .make : .change
-        case .createMachine, .setRoute, .ensureSecrets, .formEtcd, .joinEtcd, .applyAddon: self = .make
+        case .createMachine, .setRoute, .ensureSecrets, .formEtcd, .joinEtcd: self = .make
+        case .applyAddon: self = step.reason.old == nil ? .make : .change
         case .deleteMachine, .deleteRoute, .deleteNetwork, .deleteVolume, .deleteNode, .leaveEtcd, .removeAddon, .forgetCluster,
             .withdrawIssuers:
             self = .remove

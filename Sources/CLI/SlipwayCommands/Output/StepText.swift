@@ -59,7 +59,8 @@ enum StepText {
         case .cluster(.waitForAPI): return "wait until the API responds"
         case .cluster(.applyManifests): return "apply the cluster's own roles and bindings"
         case .cluster(.applyAddon(_, _, true?)): return "reset the add-on \(name)"
-        case .cluster(.applyAddon): return name == "images" ? "copy the loaded images to the machines" : "install the add-on \(name)"
+        case .cluster(.applyAddon) where name == "images": return "copy the loaded images to the machines"
+        case .cluster(.applyAddon): return "\(step.reason.old == nil ? "install" : "update") the add-on \(name)"
         case .cluster(.removeAddon): return "the add-on \(name)"
         case .cluster(.spreadDNS): return "move a DNS pod if all share a node"
         case .cluster(.admitNode): return "admit node \(name)"
@@ -93,8 +94,9 @@ enum StepText {
             if old == Reason.unknownValue { return " (compared once the machine is reachable)" }
             return step.reason.listsDamage ? " (\(old))" : " (\(step.reason))"
         case .keepRecoveryKit: return old == Reason.unknownValue ? " (compared once the machine is reachable)" : nil
+        // Digests mean nothing to the user.
+        case .applyAddon: return old.prefix { $0 != "@" }.allSatisfy(\.isHexDigit) ? nil : " (\(old))"
         case .ensureNetwork, .createMachine, .resizeMachine, .setRoute, .connect, .startServices, .stopServices, .applyManifests,
-            .applyAddon,
             .admitNode, .cordonNode,
             .uncordonNode:
             return " (\(step.reason))"

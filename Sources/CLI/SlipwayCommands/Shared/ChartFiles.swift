@@ -8,7 +8,7 @@ import SpecFormat
 
 /// Reads the charts that a spec names in `manifests[].chart`.
 struct ChartFiles: Sendable {
-    /// The spec's folder. Local charts must be inside it, for the reason that `SourceFiles` gives.
+    /// The spec's folder, at which the paths of local charts start.
     let folder: String
     let environment: [String: String]
 
@@ -28,7 +28,7 @@ struct ChartFiles: Sendable {
 
     /// Returns the chart's files by the paths that `Helm` expects. Helm gets a copy, because it would follow any link out of the folder.
     private func local(_ chart: String) throws -> [String: [UInt8]] {
-        let sources = SourceFiles(folder: folder)
+        let sources = SourceFiles(repositoryOf: folder, environment: environment)
         func refusal(_ cause: String, _ hint: Advice? = nil) -> SlipwayError {
             SlipwayError(.usage, doing: "reading \(chart)", cause: cause, hint: hint)
         }
@@ -36,7 +36,7 @@ struct ChartFiles: Sendable {
         let root = try sources.resolve(chart)
         guard isFolder(root) else { return [Helm.archive: try sources.bytes(chart, limit: .spec)] }
         guard FileManager.default.fileExists(atPath: "\(root)/Chart.yaml") else { throw refusal("this folder has no Chart.yaml") }
-        guard root != (try sources.resolve(".")) else {
+        guard !"\(try sources.resolve("."))/".hasPrefix("\(root)/") else {
             throw refusal("this is the spec's own folder", "give the chart a folder of its own")
         }
         var files: [String: [UInt8]] = [:]

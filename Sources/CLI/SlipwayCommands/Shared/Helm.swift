@@ -83,7 +83,7 @@ struct Helm: Sendable {
             let bytes = try await output(of: arguments, input: Array(yaml.utf8), doing: "rendering the chart", failure: .invalidSpec)
             return String(decoding: bytes, as: UTF8.self)
         } catch var error as SlipwayError {
-            error.cause = Self.withoutExcerpts(error.cause.hiding(request.credentials))
+            error.cause = Self.withoutExcerpts(error.cause.withoutValues(request.values.scalarTexts.subtracting([request.release])))
             throw error
         }
     }

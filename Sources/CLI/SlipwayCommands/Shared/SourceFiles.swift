@@ -5,9 +5,23 @@ import HostFiles
 
 /// Reads the files that a spec names in `files[].source`, and charts with their values.
 ///
-/// A spec can read only files in its own folder. Otherwise a pull request could make CI print any of the runner's files in a plan.
+/// A spec can read only files in its own folder, or for a chart in its Git repository. Otherwise a pull request could make CI print any of
+/// the runner's files in a plan.
 struct SourceFiles: Sendable {
     let folder: String
+    /// The root of the repository, if paths may lead anywhere in it.
+    private var repository: String?
+
+    init(folder: String) { self.folder = folder }
+
+    /// Allows the files of the Git repository that the folder is in. A home folder doesn't count as one, because it has the user's keys.
+    init(repositoryOf folder: String, environment: [String: String]) {
+        self.folder = folder
+        let parts = Self.parts((try? Self.resolved(folder)) ?? "")
+        let home = environment["HOME"].flatMap { try? Self.resolved($0) }
+        repository = parts.indices.reversed().lazy.map { "/" + parts[...$0].joined(separator: "/") }.prefix { $0 != home }
+            .first { FileManager.default.fileExists(atPath: "\($0)/.git") }
+    }
 
     /// Returns the file's text, byte for byte. Blocks.
     func read(_ path: String) throws -> String {
@@ -35,12 +49,13 @@ struct SourceFiles: Sendable {
     /// Returns the absolute path of a file or folder, without symbolic links.
     /// - Throws: `.usage` if it is missing, or if a spec may not read it.
     func resolve(_ path: String) throws -> String {
-        let outside = refusal(path, "the file is outside the spec's folder", "move it there, or name it in a second -f file next to it")
+        let place = repository == nil ? "folder" : "repository"
+        let outside = refusal(path, "the file is outside the spec's \(place)", "move it there, or name it in a second -f file next to it")
         guard !path.isEmpty, !path.utf8.contains(0) else { throw refusal(path, "this is not the name of a file") }
         // This check comes first, so that the error doesn't show whether such a file exists.
-        guard !path.hasPrefix("/"), !path.hasPrefix("~/"), !Self.parts(path).contains("..") else { throw outside }
+        guard !path.hasPrefix("/"), !path.hasPrefix("~/"), !climbsOut(path) else { throw outside }
         do {
-            let (base, file) = (try Self.resolved(folder), try Self.resolved("\(folder)/\(path)"))
+            let (base, file) = (try repository ?? Self.resolved(folder), try Self.resolved("\(folder)/\(path)"))
             let (root, parts) = (Self.parts(base), Self.parts(file))
             guard parts.starts(with: root) else { throw outside }
             // A CI job's checkout keeps its access token there.
@@ -49,6 +64,14 @@ struct SourceFiles: Sendable {
         } catch let problem as UserFile.Problem {
             throw refusal(path, problem.readMessage, problem.isMissing ? "the path starts at \(TerminalText.clean(folder))" : nil)
         }
+    }
+
+    /// Only a path's first parts may be `..`, because later ones could follow a link.
+    private func climbsOut(_ path: String) -> Bool {
+        let parts = Self.parts(path).filter { $0 != "." }
+        let levels = parts.prefix { $0 == ".." }.count
+        let depth = repository.map { Self.parts((try? Self.resolved(folder)) ?? "").count - Self.parts($0).count } ?? 0
+        return levels > depth || parts.dropFirst(levels).contains("..")
     }
 
     /// Returns whether an absolute path leads to something in the spec's folder.

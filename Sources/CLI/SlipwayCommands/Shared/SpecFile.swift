@@ -29,10 +29,11 @@ enum SpecFile {
             throw SlipwayError(
                 .usage, doing: "reading the command line", cause: "standard input can be read only once", hint: "give -f - once")
         }
-        return try check(await decode(paths.map { try layer($0, folder: nil) }, name: name), console: console)
+        return try check(
+            await decode(paths.enumerated().map { try layer($1, folder: nil, isOverlay: $0 > 0) }, name: name), console: console)
     }
 
-    private static func layer(_ path: String, folder: String?) throws -> Layer {
+    private static func layer(_ path: String, folder: String?, isOverlay: Bool = false) throws -> Layer {
         let bytes: [UInt8]
         do {
             bytes = try path == "-" ? CommandEnvironment.current.input() : UserFile.read(path, limit: .spec)
@@ -46,6 +47,11 @@ enum SpecFile {
         }
         // Standard input and a shell's <(...) have no folder.
         let isStream = path == "-" || UserFile.descriptor(path) != nil
+        guard !isOverlay || !isStream || !bytes.isEmpty else {
+            throw SlipwayError(
+                .invalidSpec, doing: "reading the spec \(path)", cause: "it is empty",
+                hint: "check that the command that prints it succeeds")
+        }
         let beside =
             isStream ? FileManager.default.currentDirectoryPath : (UserFile.absolute(path) as NSString).deletingLastPathComponent
         let file = path == "-" ? "standard input" : path
@@ -89,7 +95,7 @@ enum SpecFile {
                 sources: { path, input in try SourceFiles(folder: layers[input].folder).read(path) },
                 charts: { entry, input in try ChartFiles(folder: layers[input].folder, environment: environment).read(entry) },
                 values: { path, input in
-                    let bytes = try SourceFiles(folder: layers[input].folder).bytes(path, limit: .spec)
+                    let bytes = try SourceFiles(repositoryOf: layers[input].folder, environment: environment).bytes(path, limit: .spec)
                     return String(decoding: TextFile.body(bytes), as: UTF8.self)
                 },
                 resolveHost: { name in try BlockingWork.wait { try await localUser.address(of: name) } })

@@ -44,6 +44,7 @@ struct PlanClusterCommand: AsyncParsableCommand {
     @Option(name: .shortAndLong, help: "table, json, yaml or markdown.") var output: PlanFormat = .table
     @Flag(name: .shortAndLong, help: "Show every step of the plan.") var verbose = false
     @Flag(name: .long, help: "Exit with 2 if there are changes, including a pending rolling update.") var detailedExitCode = false
+    @Option(name: .long, help: .lockTimeout) var lockTimeout = Seconds(0)
     @OptionGroup var resets: AddonResets
     @OptionGroup var drain: DrainLimits
     @OptionGroup(title: StoreOptions.title) var store: StoreOptions
@@ -64,7 +65,7 @@ struct PlanClusterCommand: AsyncParsableCommand {
         let console = Console.current
         let (name, spec) = try await SpecFile.target(name: self.name, file: file, console: console)
         if target == .terraform, let out {
-            let text = try await CommandContext.with(store) { try await PlanNetwork($0)(name, spec: spec) }
+            let text = try await CommandContext.with(store, lockTimeout: lockTimeout) { try await PlanNetwork($0)(name, spec: spec) }
             return try TerraformFolder(path: out).write(text, cluster: name, console: console)
         }
         let preview = Preview(console: console, output: output, detailedExitCode: detailedExitCode, isVerbose: verbose)
@@ -73,7 +74,7 @@ struct PlanClusterCommand: AsyncParsableCommand {
         let options: [String] = source + (breakClients ? ["--break-clients"] : []) + drain.words
         let next: Advice =
             if let out { "\(slipway: "apply \(out) --yes")" } else { "\(slipway: "\(verb) cluster \(name) \(words: options) --yes")" }
-        try await CommandContext.with(store) { context in
+        try await CommandContext.with(store, lockTimeout: lockTimeout) { context in
             if create, let spec,
                 try await CreateCluster(context).ifNeeded(spec, opensToWorld: openToWorld, yes: false, preview: { _ in }) != nil
             {

@@ -74,7 +74,7 @@ public struct ClusterDriver: Driver {
                     step, digest: digest, for: version, resets: resets == true, state: state, cluster: cluster, context: context)
             } catch let error as SlipwayError {
                 let entry = state.desired.spec.manifests?.first { $0.name == step.address.name }
-                throw error.hidingSecrets(of: entry, token: cloudToken)
+                throw error.hidingValues(of: entry, token: cloudToken)
             }
         case .removeAddon: return try await removeAddon(step, state: try await loadingObjects(state), cluster: cluster, context: context)
         case .spreadDNS: return try await spreadDNS(state: state, cluster: cluster, context: context)

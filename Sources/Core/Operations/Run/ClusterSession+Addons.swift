@@ -66,8 +66,8 @@ extension ClusterSession {
             let isUpgrade = record?.wasInstalled ?? false
             let now = objects.filter { ChartHook($0)?.isFor(upgrade: isUpgrade) != false }
             let found = try await warnings(on: now, of: name, isOutline: addon?.stored != nil, ownership: ownership, access: access)
-            let secrets: Set<String> = found.isEmpty ? [] : addon?.stored?.objects?.secretTexts ?? []
-            plan.warnings += found.map { "\($0.hiding(secrets))" }
+            let values: Set<String> = found.isEmpty ? [] : addon?.stored?.objects?.hiddenTexts ?? []
+            plan.warnings += found.map { "\($0.withoutValues(values))" }
         }
         return plan
     }

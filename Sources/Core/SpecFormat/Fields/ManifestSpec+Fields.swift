@@ -15,14 +15,14 @@ extension ManifestSpec {
         SpecField("content", \.content, .text, where: { text, _ in !text.isEmpty }, "The objects themselves, as YAML after a |."),
         SpecField(
             "chart", \.settings.chart, .text,
-            "A Helm chart: a folder or archive in the spec's folder, URL#sha256=DIGEST, oci://HOST/PATH, or its name in repository."),
+            "A Helm chart: the path of a folder or archive, URL#sha256=DIGEST, oci://HOST/PATH, or its name in repository."),
         SpecField("repository", \.settings.repository, .text, "The URL of the Helm repository that has the chart."),
         SpecField("version", \.settings.version, .text, "The exact version of a chart from a repository or an OCI registry."),
         SpecField(
             "sha256", \.settings.sha256, hexadecimal(64, "this is not a SHA-256 digest", "write 64 lower-case hexadecimal digits"),
             "The digest of the archive from a repository or an OCI registry. Absent: Slipway records it at the first pull."),
         SpecField("release", \.settings.release, .name, "The chart's release name. Default: name."),
-        SpecField("valuesFiles", \.valuesFiles, .lines, "Files in the spec's folder with the chart's values. Later ones win."),
+        SpecField("valuesFiles", \.valuesFiles, .lines, "Files with the chart's values. Later ones win."),
         SpecField("values", \.values, .chartValues, "The chart's values, over those of valuesFiles. All values are stored encrypted."),
         SpecField(
             "certificatesRevision", \.settings.certificatesRevision, .integer(from: 0),

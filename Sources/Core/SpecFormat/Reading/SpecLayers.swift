@@ -28,6 +28,11 @@ struct SpecLayers {
         var merge = SpecMerge()
         for input in inputs {
             let source = try SpecText(input.bytes, file: input.name)
+            // An overlay may have nothing to change yet.
+            guard files.isEmpty || !source.lines.allSatisfy(Self.isBlank) else {
+                files.append((input.name, lines.count))
+                continue
+            }
             let document = try SpecDocument(source, file: input.name, linesBefore: lines.count)
             root = files.isEmpty ? document.root : merge.document(root, document.root)
             renamedKeys.merge(document.renamedKeys) { first, _ in first }
@@ -35,6 +40,13 @@ struct SpecLayers {
             lines += source.lines
         }
         findings = merge.findings
+    }
+
+    var count: Int { files.count }
+
+    private static func isBlank(_ line: String) -> Bool {
+        let text = line.prefix { $0 != "#" }.filter { !$0.isWhitespace }
+        return text.isEmpty || text == "---"
     }
 
     /// Returns the index of the file that contains the line.

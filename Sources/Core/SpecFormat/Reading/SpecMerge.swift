@@ -27,9 +27,23 @@ struct SpecMerge {
     }
 
     private mutating func value(_ earlier: Node?, _ later: Node, of field: FieldOutline?) -> Node {
+        if field?.key == "values" { return chartValues(earlier, later) }
+        if field?.key == "valuesFiles", let old = earlier?.sequence, let new = later.sequence, !new.isEmpty {
+            return .sequence(Node.Sequence(Array(old) + Array(new), new.tag, new.style, new.mark))
+        }
         if let changes = later.mapping { return mapping(earlier?.mapping, changes, fields: field?.fields ?? []) }
         guard let items = later.sequence, !items.isEmpty, let field, let key = Self.identifyingKey(of: field) else { return later }
         return list(earlier?.sequence, items, of: field, by: key)
+    }
+
+    /// Merges as Helm does. A null stays, because it removes a value of the chart or of a values file.
+    private func chartValues(_ earlier: Node?, _ later: Node) -> Node {
+        guard let old = earlier?.mapping, let new = later.mapping else { return later }
+        let before = Dictionary(old.map { ($0.key.scalar?.string, $0.value) }, uniquingKeysWith: { $1 })
+        let names = Set(new.map { $0.key.scalar?.string })
+        let kept: [(Node, Node)] = old.filter { !names.contains($0.key.scalar?.string) }.map { ($0.key, $0.value) }
+        let changed: [(Node, Node)] = new.map { ($0.key, chartValues(before[$0.key.scalar?.string], $0.value)) }
+        return .mapping(Node.Mapping(kept + changed, new.tag, new.style, new.mark))
     }
 
     /// - Parameter fields: empty if the user defines the keys.

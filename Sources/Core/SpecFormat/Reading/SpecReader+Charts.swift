@@ -18,16 +18,7 @@ extension SpecReader {
     mutating func chartInput(
         of manifest: ManifestSpec, at path: FieldPath, charts: SpecDecoder.ChartReader, sources: SpecDecoder.SourceReader
     ) -> ManifestInput? {
-        var merged: JSONValue = [:]
-        for (position, name) in (manifest.valuesFiles ?? []).enumerated() where !name.isEmpty {
-            let field = path.field("valuesFiles")
-            do {
-                for document in try Manifests.values(yaml: try sources(name, file(of: field))) { merged = merged.merging(document) }
-            } catch {
-                report(error, reading: name, at: field.index(position))
-            }
-        }
-        merged = merged.merging(.object(manifest.values ?? [:]))
+        let merged = values(of: manifest, at: path, sources: sources)
         // The rules report a reference that can't be used.
         guard ChartReference.problem(manifest.settings) == nil else { return nil }
         do {
@@ -38,5 +29,31 @@ extension SpecReader {
             report(error, reading: manifest.settings.chart ?? "", at: path.field("chart"))
             return nil
         }
+    }
+
+    /// Merges the values of each spec file over those of the earlier ones: first its `valuesFiles`, then its `values`.
+    private mutating func values(of manifest: ManifestSpec, at path: FieldPath, sources: SpecDecoder.SourceReader) -> JSONValue {
+        var merged: JSONValue = [:]
+        for layer in 0..<fileCount {
+            for (position, name) in (manifest.valuesFiles ?? []).enumerated() where !name.isEmpty {
+                let field = path.field("valuesFiles").index(position)
+                guard file(of: field) == layer else { continue }
+                do {
+                    for document in try Manifests.values(yaml: try sources(name, layer)) { merged = merged.merging(document) }
+                } catch {
+                    report(error, reading: name, at: field)
+                }
+            }
+            merged = merged.merging(part(of: .object(manifest.values ?? [:]), at: path.field("values"), from: layer) ?? [:])
+        }
+        return merged
+    }
+
+    /// Returns what one spec file has contributed to the merged `values`.
+    private func part(of value: JSONValue, at path: FieldPath, from layer: Int) -> JSONValue? {
+        guard !value.members.isEmpty else { return file(of: path) == layer ? value : nil }
+        var members: [String: JSONValue] = [:]
+        for (key, member) in value.members { members[key] = part(of: member, at: path.key(key), from: layer) }
+        return members.isEmpty ? nil : .object(members)
     }
 }

@@ -30,7 +30,9 @@ struct SpecReader {
     }
 
     /// Returns the index of the file that set a field.
-    func file(of path: FieldPath) -> Int { marks[path]?.value.map { layers.file(at: $0.line) } ?? 0 }
+    func file(of path: FieldPath) -> Int { (marks[path]?.value ?? marks[path]?.key).map { layers.file(at: $0.line) } ?? 0 }
+
+    var fileCount: Int { layers.count }
 
     // MARK: Findings
 

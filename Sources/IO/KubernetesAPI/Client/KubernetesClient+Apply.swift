@@ -6,8 +6,17 @@ extension KubernetesClient {
     public func apply(_ object: JSONValue) async throws {
         try await reporting("applying \(ObjectReference.title(of: object))") {
             let request = try await application(of: object, [Self.force])
-            let answer = try await send(request)
-            if try await takeOver(try ObjectReference(of: object), after: answer) { _ = try await send(request) }
+            let answer = try await send(request, with: object)
+            if try await takeOver(try ObjectReference(of: object), after: answer) { _ = try await send(request, with: object) }
+        }
+    }
+
+    /// Sends a request that has an object as its body. Errors don't quote the object's values.
+    func send(_ request: APIRequest, with object: JSONValue) async throws -> APIResponse {
+        do {
+            return try await send(request)
+        } catch KubernetesAPIError.refused(let failure) {
+            throw KubernetesAPIError.refused(failure.withoutValues(of: object))
         }
     }
 
@@ -29,7 +38,7 @@ extension KubernetesClient {
             // A field conflict hides other errors, so a second, forced request is needed to reveal them.
             for force in [[], [Self.force]] {
                 do {
-                    let answer = try await send(try await application(of: object, [("dryRun", "All")] + force))
+                    let answer = try await send(try await application(of: object, [("dryRun", "All")] + force), with: object)
                     // Objects can be large and most were never managed by kubectl, so search before decoding.
                     if answer.body.range(of: Data(ManagedFields.kubectl.utf8)) != nil {
                         let fields = ManagedFields.leaving(try answer.decoded(JSONValue.self), without: object)

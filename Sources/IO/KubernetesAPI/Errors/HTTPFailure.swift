@@ -1,3 +1,4 @@
+import ClusterModel
 import Foundation
 
 /// A response with a status other than 2xx. Kubernetes explains most of them with a `Status` object.
@@ -32,14 +33,24 @@ extension HTTPFailure {
     /// Whether an applied object has a field that its kind lacks, which the API reports as a 500.
     private var hasUnknownField: Bool { status == 500 && message.contains("failed to create typed patch object") }
 
-    /// The causes, such as `spec.template: field is immutable`. Long values are dropped, because they can be whole Go object dumps.
+    /// The causes, such as `spec.template: field is immutable`. Only the first line of each counts, because the rest may be a diff.
     var summary: String {
         let texts = causes.map { cause in
-            let message = cause.message ?? ""
-            let short = message.count > Self.longestCause ? message.components(separatedBy: ": ").last ?? "" : message
-            return [cause.field, short].compactMap(\.self).filter { !$0.isEmpty }.joined(separator: ": ")
+            let line = cause.message?.split(whereSeparator: \.isNewline).first.map { $0.replacing("Invalid value: <secret>: ", with: "") }
+            return [cause.field, line.map(String.init)].compactMap(\.self).filter { !$0.isEmpty }.joined(separator: ": ")
         }
         return texts.isEmpty ? message : texts.joined(separator: "; ")
+    }
+
+    /// Returns the failure without the values of the object that was sent.
+    func withoutValues(of object: JSONValue) -> HTTPFailure {
+        // A conflict names only fields and their managers.
+        guard status != 409 else { return self }
+        let values = object.scalarTexts.subtracting(object.identifyingTexts)
+        var failure = self
+        failure.message = message.withoutValues(values)
+        for index in causes.indices { failure.causes[index].message = causes[index].message?.withoutValues(values) }
+        return failure
     }
 
     /// Whether changes to immutable fields are the only problem.
@@ -49,7 +60,6 @@ extension HTTPFailure {
     }
 
     private static let fixed = ["field is immutable", "cannot change roleRef", "Forbidden: updates to "]
-    private static let longestCause = 200
     private static let longestMessage = 1000
 
     /// - Parameter withholdingMessage: Whether the request contained a secret, which errors about malformed objects may quote.
@@ -63,6 +73,11 @@ extension HTTPFailure {
         retryAfter = seconds.flatMap { $0 > 0 ? .seconds(min($0, 86_400)) : nil }
         if withholdingMessage {
             message = "the API's message is withheld, because it may quote the secret"
+            causes = (explanation?.details?.causes ?? []).map { cause in
+                let isConflict = answer.status == 409
+                return .init(
+                    field: cause.field, message: isConflict ? cause.message : Self.fixed.first { cause.message?.contains($0) == true })
+            }
         } else {
             causes = explanation?.details?.causes ?? []
             let text = explanation?.message ?? Self.firstLine(of: answer.body)

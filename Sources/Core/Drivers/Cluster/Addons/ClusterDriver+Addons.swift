@@ -255,14 +255,3 @@ extension ClusterDriver {
             hint: "\(state.kubectl) describe customresourcedefinition \(definition["metadata"]?["name"]?.text ?? "")")
     }
 }
-
-extension SlipwayError {
-    /// The API's refusals and the logs of pods can quote what was applied.
-    func hidingSecrets(of entry: ManifestSpec?, token: Secret? = nil) -> SlipwayError {
-        var secrets: Set<String> = entry?.objects?.secretTexts ?? []
-        if let token { secrets.formUnion(CloudTokenSecret.texts(of: token)) }
-        var error = self
-        (error.cause, error.log, error.events) = (cause.hiding(secrets), log.map { $0.hiding(secrets) }, events.map { $0.hiding(secrets) })
-        return error
-    }
-}

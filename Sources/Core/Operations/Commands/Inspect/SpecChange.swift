@@ -10,7 +10,12 @@ public struct SpecChange: Encodable, Sendable, Equatable {
     /// The changed lines of a script or file, without anything that looks like a secret. Nil for a secret file, and for other fields.
     public var lines: [String]?
 
-    public var summary: String { Reason(field, old: old, new: new).description }
+    public var summary: String {
+        // A stored entry's versions mean nothing to a reviewer.
+        let suffix = ".storedVersion"
+        guard field.hasSuffix(suffix), old != nil, new != nil else { return Reason(field, old: old, new: new).description }
+        return "\(field.dropLast(suffix.count)): its values or objects change"
+    }
 
     public static func all(from old: Cluster, to new: Cluster) throws -> [SpecChange] {
         var changes = SpecDiff.differences(old: old, new: new).map { SpecChange(field: $0.field, old: $0.old, new: $0.new) }
