@@ -105,7 +105,7 @@ let package = Package(
         target("Redaction", in: .core, ["Addons", "ClusterModel", yams]),
         target("Engine", in: .core, ["ClusterModel"]),
         target("PlanAudit", in: .core, ["ClusterModel"]),
-        target("Drivers", in: .core, ["Planning", "Bootstrap", "Addons", "PKI", "ClusterModel"]),
+        target("Drivers", in: .core, ["Planning", "Bootstrap", "Addons", "PKI", "HostFiles", "ClusterModel"]),
         target("Planning", in: .core, ["Bootstrap", "Addons", "ClusterModel"]),
         target("SimulatedCloud", in: .providers, ["Bootstrap", "Addons", "StateStore", "HostFiles", "ClusterModel", crypto]),
         target("Bootstrap", in: .node, ["HostFiles", "ClusterModel", "Templates", yams, mustache, crypto]),

@@ -16,6 +16,8 @@ from kubelet import Kubelets
 from monitor import Monitor
 from workloads import KINDS, PRIORITIES, App, collection
 
+CORE = ("pods", "events", "secrets")
+
 
 @dataclass
 class Run:
@@ -30,7 +32,7 @@ class Cluster:
     def __init__(self, program: Path, mirror: Path, speed: int) -> None:
         self.program = program
         self.speed = speed
-        self.control_plane = ControlPlane(mirror)
+        self.control_plane = ControlPlane(mirror, collects_garbage=True)
         self.api = self.control_plane.api
         self.home = self.control_plane.folder / "home"
         self.operator = Operator(self.api)
@@ -38,6 +40,7 @@ class Cluster:
         self.apps: dict[str, App] = {}
         self.kubelets = Kubelets(self.api, self.home / "world", self.apps)
         self.generation = 0
+        self.variables: dict[str, str] = {}
         self.transcript: list[str] = []
         self.lock = threading.Lock()
         for name, value in PRIORITIES.items():
@@ -59,12 +62,12 @@ class Cluster:
             time.sleep(0.1)
 
     def clear(self, namespace: str) -> None:
-        paths = [collection(kind, namespace) for kind in KINDS] + [f"/api/v1/namespaces/{namespace}/{name}" for name in ("pods", "events")]
+        paths = [collection(kind, namespace) for kind in KINDS] + [f"/api/v1/namespaces/{namespace}/{name}" for name in CORE]
         for path in paths:
             self.api.send("DELETE", path, {"gracePeriodSeconds": 0, "propagationPolicy": "Background"})
 
-    def create(self, **pools: tuple[int, str]) -> None:
-        """Replaces the cluster with an empty one. Each pool has a count and a size."""
+    def create(self, has_objects: bool = False, **pools: tuple[int, str]) -> None:
+        """Replaces the cluster with an empty one. Each pool has a count and a size. With `has_objects`, add-ons use the real API too."""
         with self.lock:
             self.monitor.begin([])
             self.clear(self.namespace)
@@ -77,7 +80,8 @@ class Cluster:
             self.apps.clear()
             self.kubelets = Kubelets(self.api, self.home / "world", self.apps)
             self.operator.is_paused = False
-        (self.home / "rig").write_text(self.control_plane.description(self.api.port, self.speed))
+            self.variables = {}
+        (self.home / "rig").write_text(self.control_plane.description(self.api.port, self.speed, has_objects))
         (self.home / "spec.yaml").write_text(json.dumps({
             "apiVersion": "slipway.dev/v1alpha1", "kind": "Cluster", "metadata": {"name": "rig"},
             "spec": {
@@ -127,7 +131,7 @@ class Cluster:
         """Runs a command on the cluster. `kill_at` sees each line of its output, and may end it with SIGKILL."""
         environment = {
             "PATH": "/usr/bin:/bin", "HOME": str(self.home), "SLIPWAY_STATE": str(self.home / "state"),
-            "SLIPWAY_SIMULATED_WORLD": str(self.home / "world"), "SLIPWAY_SIMULATED_RIG": str(self.home / "rig")}
+            "SLIPWAY_SIMULATED_WORLD": str(self.home / "world"), "SLIPWAY_SIMULATED_RIG": str(self.home / "rig"), **self.variables}
         places = sorted(f"{pod['metadata']['name']} on {pod['spec'].get('nodeName')}" for pod in self.pods())
         text = ""
         with subprocess.Popen(

@@ -3,6 +3,7 @@
 import json
 import multiprocessing
 import os
+import shutil
 import socket
 import subprocess
 import tempfile
@@ -13,7 +14,7 @@ from pathlib import Path
 from api import API, wait_until
 
 # A prefix for commands that must end with this process, even if it is killed.
-TIED = ["setpriv", "--pdeathsig", "KILL"]
+TIED = [shutil.which("setpriv") or "setpriv", "--pdeathsig", "KILL"]
 CONTROLLERS = "deployment,replicaset,statefulset,daemonset,job,disruption,nodelifecycle,podgc"
 
 
@@ -28,7 +29,8 @@ def end_with_parent() -> None:
 
 
 class ControlPlane:
-    def __init__(self, mirror: Path, has_controllers: bool = True) -> None:
+    def __init__(self, mirror: Path, has_controllers: bool = True, collects_garbage: bool = False) -> None:
+        self.controllers = CONTROLLERS + (",garbagecollector" if collects_garbage else "")
         self.folder = Path(tempfile.mkdtemp(prefix="slipway-rig-"))
         # Its input closes when this process ends.
         self.janitor = subprocess.Popen(
@@ -69,11 +71,11 @@ class ControlPlane:
             "users": [{"name": "rig", "user": {"client-certificate": "certificate", "client-key": "key"}}],
             "contexts": [{"name": "rig", "context": {"cluster": "rig", "user": "rig"}}]}))
 
-    def description(self, port: int, speed: int) -> str:
+    def description(self, port: int, speed: int, has_objects: bool = False) -> str:
         """Returns the file from which `slipway-simulated` learns of this API server."""
         return json.dumps({
             "url": f"https://127.0.0.1:{port}", "authority": self.api.certificate.read_text(), "key": self.api.key.read_text(),
-            "certificate": self.api.certificate.read_text(), "epoch": int(time.time()), "speed": speed})
+            "certificate": self.api.certificate.read_text(), "epoch": int(time.time()), "speed": speed, "hasObjects": has_objects})
 
     def start_controllers(self, programs: Path) -> None:
         self.write_kubeconfig("kubeconfig", self.api.port)
@@ -85,7 +87,7 @@ class ControlPlane:
         # With such a grace period, the nodes need no heartbeats.
         self.start(
             programs / "kube-controller-manager", "--kubeconfig=kubeconfig", "--secure-port=0", "--leader-elect=false",
-            f"--controllers={CONTROLLERS}", "--node-monitor-grace-period=24h", "--kube-api-qps=200", "--kube-api-burst=200")
+            f"--controllers={self.controllers}", "--node-monitor-grace-period=24h", "--kube-api-qps=200", "--kube-api-burst=200")
 
     def responds(self) -> bool:
         for name, process in self.processes.items():

@@ -83,7 +83,8 @@ def single_pods_without_a_second_copy(cluster: Cluster) -> None:
     apart = {"podAntiAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": [zone]}}
     changes: dict[str, Object] = {
         "recreate": {"spec": {"strategy": {"type": "Recreate", "rollingUpdate": None}}}, "paused": {"spec": {"paused": True}},
-        "owned": {"metadata": {"ownerReferences": [{"apiVersion": "rig.slipway.dev/v1", "kind": "Herd", "name": "a", "uid": "a"}]}},
+        # The garbage collector doesn't know this kind, and so can't find that the owner is missing.
+        "owned": {"metadata": {"ownerReferences": [{"apiVersion": "other.example/v1", "kind": "Shop", "name": "a", "uid": "a"}]}},
         "exempt": {"metadata": {"annotations": {"slipway.dev/allow-downtime": "true"}}}}
     cluster.deploy(
         *(App(name, 1) for name in changes), App("db", 1, "StatefulSet"), App("alone", 1, pod_spec={"affinity": apart}),

@@ -255,6 +255,8 @@ import Testing
             .etcd(.formEtcd(token: "t", members: ["m"])), .etcd(.joinEtcd),
             .etcd(.leaveEtcd), .etcd(.handOverEtcd), .etcd(.restoreEtcd(backup: "b", machine: "m", members: ["m"])), .cluster(.waitForAPI),
             .cluster(.applyManifests(digest: "f")), .cluster(.applyAddon(digest: "f")), .cluster(.removeAddon), .cluster(.spreadDNS),
+            .cluster(.deleteKeptObjects), .cluster(.applyRelease(digest: "f", revision: 1, change: .upgrade)), .cluster(.disownRelease),
+            .cluster(.uninstallRelease(revision: 1)),
             .cluster(.admitNode(design: DesiredNode(podCIDR: machine.podCIDR, labels: [:], taints: []))), .cluster(.deleteNode),
             .cloud(.publishIssuer(url: "https://a.example.com")), .record(.useIssuer(url: "https://a.example.com")),
             .cloud(.withdrawIssuers(providers: ["https://a.example.com"], stores: ["s3://tokens"])),

@@ -513,7 +513,11 @@ import Testing
         (chart.settings.chart, chart.settings.repository, chart.settings.version) = ("web", "https://charts.example.com", "1.2.3")
         (chart.settings.namespace, chart.settings.release, chart.storedVersion) = ("web", "web", ManifestSpec.pendingVersion)
         (chart.settings.certificatesRevision, chart.settings.secretsRevision) = (1, 1)
+        chart.settings.crds = .skip
         newer.desired.spec.manifests?.append(chart)
+        (chart.name, chart.settings.certificatesRevision, chart.settings.secretsRevision) = ("db", nil, nil)
+        (chart.helm.wait, chart.helm.timeout, chart.helm.managed) = (false, Seconds(60), true)
+        (newer.desired.spec.helmReleases, newer.desired.spec.allowDataLoss) = ([chart], ["Secret web/db"])
         newer.desired.spec.access.people = [UserSpec(name: "ana")]
         newer.desired.spec.access.groups = [UserSpec(name: "web team")]
         newer.desired.spec.access.oidc = OIDCSpec(

@@ -107,7 +107,7 @@ public struct AddonRecord: Sendable, Equatable {
         }
 
         /// The API group, such as `apps` for `apps/v1`. Empty for the core group.
-        var group: String { apiVersion.split(separator: "/").dropLast().first.map(String.init) ?? "" }
+        package var group: String { apiVersion.split(separator: "/").dropLast().first.map(String.init) ?? "" }
 
         /// Whether the object is a custom resource. Deleting one can delete something as large as a database.
         public var isCustom: Bool { group.contains(".") && !Self.ownGroups.contains(group) }
@@ -119,6 +119,9 @@ public struct AddonRecord: Sendable, Equatable {
             "flowcontrol.apiserver.k8s.io", "internal.apiserver.k8s.io", "networking.k8s.io", "node.k8s.io",
             "rbac.authorization.k8s.io", "resource.k8s.io", "scheduling.k8s.io", "storage.k8s.io", "storagemigration.k8s.io",
         ]
+
+        /// Whether the object is a pod, or creates pods directly or through a ReplicaSet.
+        public var isWorkload: Bool { !isCustom && ["Deployment", "ReplicaSet", "DaemonSet", "StatefulSet", "Job", "Pod"].contains(kind) }
 
         /// Whether the object can safely be deleted and re-created to change an immutable field.
         public var isReplaceable: Bool { !isCustom && ["Job", "RoleBinding", "ClusterRoleBinding", "StorageClass"].contains(kind) }

@@ -225,7 +225,7 @@ extension Manifests {
 
 extension AddonRecord.Reference {
     /// The reference normalized for comparison: without the API version, and with the `default` namespace as empty.
-    var identity: Self {
+    package var identity: Self {
         var identity = self
         identity.apiVersion = apiVersion.contains("/") ? String(apiVersion.prefix { $0 != "/" }) : ""
         if namespace == "default" { identity.namespace = "" }

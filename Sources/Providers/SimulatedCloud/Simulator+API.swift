@@ -296,9 +296,20 @@ private struct SimulatedAPI: ClusterAccess {
             guard let trusted else { throw unreachable() }
             return ["items": [["data": ["ca.crt": .string(trusted)]]]]
         }
+        if path.hasSuffix("/persistentvolumeclaims"), let namespace = path.pieces(between: "/").dropLast().last {
+            return try await reading("claims") { network in
+                let claims = network.objects.filter { $0.key.hasPrefix("PersistentVolumeClaim/\(namespace)/") }
+                return ["items": .array(claims.sorted { $0.key < $1.key }.map(\.value))]
+            }
+        }
         if path.hasPrefix("/api/v1/secrets?") {
             return try await reading("secrets") { network in
-                ["items": .array(network.objects.filter { $0.key.hasPrefix("Secret/") }.sorted { $0.key < $1.key }.map(\.value))]
+                let secrets = network.objects.filter { $0.key.hasPrefix("Secret/") }.sorted { $0.key < $1.key }.map(\.value)
+                // Null stands for a Secret that can't be decrypted, which fails the whole list.
+                guard !secrets.contains(.null) else {
+                    throw SlipwayError(.failed, doing: "reading \(path)", cause: "unable to transform key")
+                }
+                return ["items": .array(secrets)]
             }
         }
         if path.hasPrefix("/apis/"), let group = path.split(separator: "/").dropFirst().first {

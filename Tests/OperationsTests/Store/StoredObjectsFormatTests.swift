@@ -25,10 +25,24 @@ import Testing
         #expect(written == original)
     }
 
+    @Test func formatTwoIsReadAndWrittenUnchanged() throws {
+        // Never change this either.
+        let text = """
+            H4sIAAAAAAACA2WQwWrDMAyGX2XoHNatx8AOY5fBjoVeyg6qoyaiie3JcrcR8u6T07AGejGSrP/TL43gOhSFeoQjexSmVOK5uGEXPNSw+X59gamChk7sWTl4
+            6zl8VqD0o6v2t/I+/uLQm8jjQPVD6kKEybSnIAPqniRxYW4raMmToFJjAGvg1geh5j2E80JnH/MVX1iGnGEVCH1lSrNljLwgF43rc1KSnQuRmg/2zVI/5yOJ
+            J6X0bwEMVcApopvpavNnfE+YVvMu2OfrVYRizw4t3padEqmyb28XuGmclMmQY2MbltulkGUe81SykLVnb+lhvYP9Xp5NfDbfFu/ICanlAykaB+9Pce9/mmzb
+            5Doais1xmv4AhP7PZuEBAAA=
+            """
+        let fixture = [UInt8](try #require(Data(base64Encoded: text, options: .ignoreUnknownCharacters)))
+        let objects = try StoredObjects(decoding: Secret(fixture))
+        #expect(objects.chart?.files == ["chart/Chart.yaml": Data("name: shop".utf8), "chart/icon": Data([255, 0])])
+        #expect(Gzip.decompress(try objects.encoded().reveal()) == Gzip.decompress(fixture))
+    }
+
     @Test func newerAndDamagedContentIsRefused() throws {
         var newer = try StoredObjects(decoding: Secret(try fixture()))
-        newer.formatVersion = 2
-        let cases = [(try newer.encoded(), "format version is 2"), (Secret(Array(try fixture().dropLast(9))), "damaged")]
+        newer.formatVersion = 3
+        let cases = [(try newer.encoded(), "format version is 3"), (Secret(Array(try fixture().dropLast(9))), "damaged")]
         for (content, words) in cases {
             let error = #expect(throws: SlipwayError.self) { try StoredObjects(decoding: content) }
             #expect(error?.code == .refused && error?.cause.contains(words) == true)

@@ -148,6 +148,7 @@ struct ModelCluster {
             guard let index = observation.cloud.machines.firstIndex(where: { $0.name == name }) else { return }
             observation.cloud.machines[index].instanceType = instanceType
         case .machine(.connect), .etcd(.handOverEtcd), .etcd(.restoreEtcd), .cluster(.drainNode), .cluster(.validateNode),
+            .cluster(.deleteKeptObjects), .cluster(.applyRelease), .cluster(.uninstallRelease), .cluster(.disownRelease),
             .cluster(.spreadDNS), .record(.markDeleting), .record(.forgetCluster), .cloud(.deleteNetwork), .cloud(.deleteVolume):
             break
         }

@@ -48,6 +48,8 @@ import Testing
             for source in sources {
                 let plan = try await shell.transcript(["create", "cluster"] + shell.chartSpec("{name: shop, \(source)}"))
                 #expect(plan.contains("Deployment default/web"), "\(source)")
+                let release = try shell.chartSpec("", more: ", helmReleases: [{name: shop, \(source)}]")
+                #expect(try await shell.transcript(["create", "cluster"] + release).contains("Deployment default/web"), "\(source)")
             }
             #expect(try await shell.transcript(["get", "spec", "demo"]).contains(sum))
 

@@ -99,6 +99,9 @@ struct Shell: Sendable {
                 var infrastructure = Infrastructure(
                     cloud: simulator, hosts: hosts ?? simulator, assets: { _, _ in simulator.assets }, connect: { simulator.connect($0) })
                 infrastructure.cloudToken = CommandEnvironment.current.cloudToken(for: place.provider)
+                // Helm must not connect to a simulated address.
+                let nowhere = APIEndpoint(url: "https://127.0.0.1:9", authority: "", certificate: "", key: Secret(""))
+                infrastructure.helm = HelmProgram(environment: CommandEnvironment.current.environment, server: nowhere)
                 return infrastructure
             }, overrides: { try Simulation.overrides($0, $1) }, digests: Self.digests,
             // Reminders go by real time, so they would appear in the output whenever the host is busy.

@@ -11,6 +11,8 @@ struct Rig: Decodable, Sendable {
     /// From this Unix time on, Slipway's clock runs `speed` times as fast as the real one, so that its timeouts take seconds.
     var epoch: Int
     var speed: Int
+    /// Whether the objects of add-ons and Helm releases are on the real API server too.
+    var hasObjects: Bool?
 
     init?(_ variable: (String) -> String?) throws {
         guard let path = variable("SLIPWAY_SIMULATED_RIG") else { return nil }
@@ -29,8 +31,9 @@ struct Rig: Decodable, Sendable {
     /// Converts one of the API's Unix times to Slipway's clock.
     func time(_ real: Int) -> Int { epoch + (real - epoch) * speed }
 
+    var endpoint: APIEndpoint { APIEndpoint(url: url, authority: authority, certificate: certificate, key: Secret(Array(key.utf8))) }
+
     func api(beside simulated: any ClusterAccess) throws -> any ClusterAccess {
-        let endpoint = APIEndpoint(url: url, authority: authority, certificate: certificate, key: Secret(Array(key.utf8)))
-        return RigAPI(rig: self, real: try KubernetesClient(endpoint: endpoint), simulated: simulated)
+        RigAPI(rig: self, real: try KubernetesClient(endpoint: endpoint), simulated: simulated)
     }
 }

@@ -1,7 +1,7 @@
 import ClusterModel
 
 /// Sends the calls about nodes, pods and their controllers to a real API server. The simulator answers those about the machines' health
-/// and about Slipway's own objects.
+/// and, unless the rig asks for them, those about the objects of add-ons.
 struct RigAPI: ClusterAccess {
     let rig: Rig
     let real: any ClusterAccess
@@ -29,11 +29,23 @@ struct RigAPI: ClusterAccess {
 
     func get(_ object: JSONValue) async throws -> JSONValue? { try await server(of: object).get(object) }
     func apply(_ object: JSONValue) async throws { try await server(of: object).apply(object) }
+    func rejection(of object: JSONValue, patch: JSONValue?) async throws -> String? {
+        try await objects.rejection(of: object, patch: patch)
+    }
+    func metadata(at path: String) async throws -> [JSONValue] { try await objects.metadata(at: path) }
+    func takeOverFields(of object: JSONValue, from managers: Set<String>) async throws {
+        try await objects.takeOverFields(of: object, from: managers)
+    }
     func delete(_ object: JSONValue) async throws { try await server(of: object).delete(object) }
 
     func get(path: String) async throws -> JSONValue? {
         guard ["/apis/apps/", "/apis/batch/", "/apis/\(Self.operatorGroup)"].contains(where: path.hasPrefix) else {
-            return try await simulated.get(path: path)
+            let isOfMachines = ["/apis/coordination.k8s.io/", "/apis/storage.k8s.io/", "/apis/apiregistration.k8s.io/"].contains(
+                where: path.hasPrefix)
+            let isOfObjects =
+                path.hasPrefix("/apis/") && !isOfMachines || path.contains("/configmaps") && !path.contains("fieldSelector")
+                || path.contains("/secrets/") || path.hasSuffix("/persistentvolumeclaims")
+            return try await (isOfObjects ? objects : simulated).get(path: path)
         }
         let object = try await real.get(path: path)
         guard let seconds = object?["spec"]?["minReadySeconds"]?.number else { return object }
@@ -42,8 +54,8 @@ struct RigAPI: ClusterAccess {
 
     func health() async -> APIHealth { await simulated.health() }
     func version() async throws -> String { try await simulated.version() }
-    func forecast(applying object: JSONValue) async throws -> ApplyForecast { try await simulated.forecast(applying: object) }
-    func names(of kind: ObjectKind, label: String) async throws -> Set<String>? { try await simulated.names(of: kind, label: label) }
+    func forecast(applying object: JSONValue) async throws -> ApplyForecast { try await objects.forecast(applying: object) }
+    func names(of kind: ObjectKind, label: String) async throws -> Set<String>? { try await objects.names(of: kind, label: label) }
     func removeFinalizers(of object: JSONValue) async throws { try await simulated.removeFinalizers(of: object) }
     func rewrite(path: String) async throws { try await simulated.rewrite(path: path) }
     func metrics() async throws -> String { try await simulated.metrics() }
@@ -55,8 +67,10 @@ struct RigAPI: ClusterAccess {
     func close() async { await real.close() }
 
     private func server(of object: JSONValue) -> any ClusterAccess {
-        object["kind"] == "Pod" || object["apiVersion"]?.text == Self.operatorGroup ? real : simulated
+        object["kind"] == "Pod" || object["apiVersion"]?.text == Self.operatorGroup ? real : objects
     }
+
+    private var objects: any ClusterAccess { rig.hasObjects == true ? real : simulated }
 
     private func onFastClock(_ pod: PodObservation) -> PodObservation {
         guard let traits = pod.traits else { return pod }

@@ -26,7 +26,7 @@ public enum Simulation {
         let folder = location?.isFileURL == true ? location?.path ?? "." : "."
         let path = variable("SLIPWAY_SIMULATED_WORLD") ?? "\(folder)/.simulated-world.json"
         let failpoints = try failpoints(variable)
-        let rig = try Rig(variable)
+        let (rig, programs) = (try Rig(variable), variable("PATH") ?? "")
         let bootTime = variable("SLIPWAY_SIMULATED_BENCHMARK").flatMap(Double.init)
         let latencies: [SimulatedWork: Latency] = bootTime.map { [.createMachine: .constant(seconds: $0)] } ?? [:]
         return Overrides(store: failpoints.map { FailpointStore(store, failpoints: $0) } ?? store) { place in
@@ -45,9 +45,11 @@ public enum Simulation {
             let simulator = Simulator(
                 provider: place.provider, versions: releases.map(\.version), run: rig?.clock ?? .live,
                 conditions: Conditions(latencies: latencies), failpoints: failpoints, file: file)
-            return Infrastructure(
+            var infrastructure = Infrastructure(
                 cloud: simulator, hosts: simulator, assets: { _, _ in simulator.assets },
                 connect: { try rig?.api(beside: simulator.connect($0)) ?? simulator.connect($0) })
+            infrastructure.helm = rig.map { HelmProgram(environment: ["PATH": programs], server: $0.endpoint) }
+            return infrastructure
         }
     }
 

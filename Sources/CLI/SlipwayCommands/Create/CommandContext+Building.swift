@@ -33,7 +33,7 @@ extension CommandContext {
             try await work(early.listening(to: context, cluster: name, ttl: ttl, file: file))
         } catch {
             // The cluster exists, and the user needs kubectl to find out why an application doesn't run.
-            let isCreated = (error as? RunFailure)?.report.errors.allSatisfy { $0.address?.kind == .addon } ?? false
+            let isCreated = (error as? RunFailure)?.report.errors.allSatisfy { [.addon, .release].contains($0.address?.kind) } ?? false
             guard await early.apiCameUp() || isCreated else { throw error }
             do {
                 try await file.export(name, ttl: ttl, context: context, console: console)

@@ -178,7 +178,7 @@ struct MachineNames {
 
     func machine(of step: Step) -> String? {
         let name = step.machineName
-        return isMachine(name) ? name : nil
+        return step.address.kind != .release && isMachine(name) ? name : nil
     }
 
     func isMachine(_ name: String) -> Bool { parts(name) != nil }

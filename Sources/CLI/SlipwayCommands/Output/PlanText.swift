@@ -101,7 +101,8 @@ struct PlanText {
         var lines = list(.make, "", all.filter { $0.change == .create })
         lines += list(.change, "created or changed as needed: ", all.filter { $0.change == .apply })
         for object in all where object.change == .change {
-            lines.append(PlanEntry(verb: .change, text: object.title + (object.detail.map { ": \($0)" } ?? "")))
+            let text = object.title + (object.detail.map { ": \($0)" } ?? "")
+            lines.append(PlanEntry(verb: .change, isIrreversible: object.losesData == true, text: text))
         }
         var hooks = all.filter { $0.change == .hook }
         while let time = hooks.first.map({ $0.detail ?? "" }) {
@@ -162,9 +163,9 @@ enum PlanVerb: String, CaseIterable {
         // The step also repairs and updates an existing network, and its reason then says what it found.
         case .ensureNetwork: self = step.reason.old == nil ? .make : .change
         case .createMachine, .setRoute, .ensureSecrets, .formEtcd, .joinEtcd: self = .make
-        case .applyAddon: self = step.reason.old == nil ? .make : .change
+        case .applyAddon, .applyRelease: self = step.reason.old == nil ? .make : .change
         case .deleteMachine, .deleteRoute, .deleteNetwork, .deleteVolume, .deleteNode, .leaveEtcd, .removeAddon, .forgetCluster,
-            .withdrawIssuers:
+            .withdrawIssuers, .deleteKeptObjects, .uninstallRelease:
             self = .remove
         // Kubelet creates the node. Admission only patches it, and also follows every restart.
         case .admitNode: self = .change
@@ -172,7 +173,7 @@ enum PlanVerb: String, CaseIterable {
             .stopServices, .upgradePackages, .rebootMachine,
             .waitForAPI, .applyManifests,
             .markEtcd, .markDeleting, .stopMachine, .resizeMachine, .handOverEtcd, .restoreEtcd, .taintNode, .cordonNode, .drainNode,
-            .uncordonNode, .publishIssuer, .useIssuer, .spreadDNS,
+            .uncordonNode, .publishIssuer, .useIssuer, .spreadDNS, .disownRelease,
             .validateNode:
             self = .change
         }
@@ -189,7 +190,7 @@ enum PlanVerb: String, CaseIterable {
 
 /// The sections of a preview, in display order.
 enum PlanSection: CaseIterable {
-    case access, network, machines, software, controlPlane, nodes, addons, state
+    case access, network, machines, software, controlPlane, nodes, addons, helm, state
 
     init(of step: Step) {
         switch step.action {
@@ -203,7 +204,8 @@ enum PlanSection: CaseIterable {
         case .machine(.startEtcd): self = .controlPlane
         case .machine: self = .software
         case .etcd, .cluster(.waitForAPI), .cluster(.applyManifests): self = .controlPlane
-        case .cluster(.applyAddon), .cluster(.removeAddon), .cluster(.spreadDNS): self = .addons
+        case .cluster(.applyAddon), .cluster(.removeAddon), .cluster(.deleteKeptObjects), .cluster(.spreadDNS): self = .addons
+        case .cluster(.applyRelease), .cluster(.uninstallRelease), .cluster(.disownRelease): self = .helm
         case .cluster: self = .nodes
         }
     }
@@ -217,6 +219,7 @@ enum PlanSection: CaseIterable {
         case .controlPlane: "Control plane"
         case .nodes: "Nodes"
         case .addons: "Add-ons"
+        case .helm: "Helm releases"
         case .state: "State"
         }
     }

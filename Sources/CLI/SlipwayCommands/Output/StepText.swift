@@ -61,7 +61,13 @@ enum StepText {
         case .cluster(.applyAddon(_, _, true?)): return "reset the add-on \(name)"
         case .cluster(.applyAddon) where name == "images": return "copy the loaded images to the machines"
         case .cluster(.applyAddon): return "\(step.reason.old == nil ? "install" : "update") the add-on \(name)"
+        case .cluster(.removeAddon) where step.deletes == nil && !plan.targets(of: .applyRelease).isEmpty:
+            return "the record of the add-on \(name), without any object"
         case .cluster(.removeAddon): return "the add-on \(name)"
+        case .cluster(.deleteKeptObjects): return "the objects that were kept from \(name)"
+        case .cluster(.applyRelease(_, _, let change)): return "\(change.rawValue) the Helm release \(name), chart \(step.reason.new ?? "")"
+        case .cluster(.uninstallRelease): return "uninstall the Helm release \(name)"
+        case .cluster(.disownRelease): return "let go of the Helm release \(name), and delete nothing"
         case .cluster(.spreadDNS): return "move a DNS pod if all share a node"
         case .cluster(.admitNode): return "admit node \(name)"
         case .cluster(.deleteNode): return "remove node \(name)"
@@ -84,10 +90,11 @@ enum StepText {
         guard let old = step.reason.old else { return nil }
         switch step.action.name {
         case .startMachine, .stopMachine, .taintNode, .drainNode, .validateNode, .ensureSecrets, .formEtcd, .joinEtcd, .handOverEtcd,
-            .startEtcd, .stageBinaries, .upgradePackages, .rebootMachine, .waitForAPI, .markEtcd, .useIssuer, .markDeleting, .forgetCluster:
+            .startEtcd, .stageBinaries, .upgradePackages, .rebootMachine, .waitForAPI, .markEtcd, .useIssuer, .markDeleting, .forgetCluster,
+            .deleteKeptObjects, .disownRelease:
             return nil
         case .deleteMachine, .deleteNetwork, .deleteVolume, .deleteRoute, .deleteNode, .leaveEtcd, .restoreEtcd, .removeAddon,
-            .publishIssuer, .withdrawIssuers, .spreadDNS:
+            .publishIssuer, .withdrawIssuers, .spreadDNS, .applyRelease, .uninstallRelease:
             // A flag's value or a number means nothing without its name.
             return Bool(old) == nil && Int(old) == nil ? " (\(old))" : " (\(step.reason))"
         case .installBinaries, .installContent:

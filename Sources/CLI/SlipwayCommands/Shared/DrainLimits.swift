@@ -26,6 +26,9 @@ struct DrainLimits: ParsableArguments {
     @Flag(name: .long, help: "Also delete the CRDs, volume claims and custom resources that were removed from charts, with their data.")
     var deleteManifestData = false
 
+    @Flag(name: .long, help: "Let manifests and charts replace generated passwords in Secrets, and remove fields from CRDs.")
+    var overwriteManifestData = false
+
     @Flag(name: .long, help: "Delete pods that still can't be evicted when the drain times out, even against a PodDisruptionBudget.")
     var forceDrain = false
     @Flag(name: .long, help: "Allow downtime: evict an application's last pod, and don't wait for pods to run again.")
@@ -37,6 +40,7 @@ struct DrainLimits: ParsableArguments {
             ("--delete-emptydir-data", deleteEmptyDirData), ("--delete-unmanaged-pods", deleteUnmanagedPods),
             ("--delete-volumes", deleteVolumes), ("--delete-custom-objects", deleteCustomObjects), ("--force-drain", forceDrain),
             ("--skip-pod-wait", skipPodWait), ("--delete-manifest-data", deleteManifestData),
+            ("--overwrite-manifest-data", overwriteManifestData),
         ]
         let timeout: [String] = drainTimeout.map { ["--drain-timeout", $0.description] } ?? []
         return timeout + flags.filter { $0.isSet }.map { $0.name }
@@ -47,6 +51,7 @@ struct DrainLimits: ParsableArguments {
             timeout: drainTimeout, deletesEmptyDirData: deleteEmptyDirData, deletesUnmanagedPods: deleteUnmanagedPods,
             deletesVolumes: deleteVolumes ? true : nil, deletesCustomObjects: deleteCustomObjects ? true : nil)
         if deleteManifestData { overrides.deletesManifestData = true }
+        if overwriteManifestData { overrides.overwritesManifestData = true }
         if forceDrain { overrides.isForced = true }
         if skipPodWait { overrides.skipsPodWait = true }
         return overrides

@@ -41,6 +41,7 @@ extension Infrastructure {
             mirrors: { MirrorFolder.known() })
         infrastructure.forInventory = forInventory
         infrastructure.cloudToken = CommandEnvironment.current.cloudToken(for: place.provider)
+        infrastructure.helm = HelmProgram(environment: CommandEnvironment.current.environment)
         infrastructure.program = { try await RunningProgram.files() }
         return infrastructure
     }

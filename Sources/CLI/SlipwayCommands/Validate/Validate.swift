@@ -100,7 +100,7 @@ struct ValidateSpecCommand: AsyncParsableCommand {
         }
         let console = Console.current
         let cluster = try await SpecFile.read(path.map { [$0] } ?? file, console: console)
-        try await cluster.checkManifests()
+        for warning in try await cluster.checkManifests() { console.say("warning: \(warning)") }
         console.say("the spec of cluster \(cluster.name) is valid")
     }
 }

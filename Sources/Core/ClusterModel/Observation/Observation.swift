@@ -142,6 +142,12 @@ public struct ClusterObservation: Codable, Sendable, Equatable {
     public var outdatedTokens: [String]?
     /// The machines that were down when an add-on's images were copied, by add-on. Nil if there are none.
     public var machinesWithoutImages: [String: [String]]?
+    /// The objects that left each add-on and were kept. Nil if there are none.
+    public var keptObjects: [String: [KeptObject]]?
+    /// The newest revision of each Helm release, by `NAMESPACE/NAME`. Nil if there are none. Only a plan and a validation read them.
+    public var helmReleases: [String: HelmRevision]?
+    /// Why the Helm releases couldn't be read, if they couldn't.
+    public var helmFailure: String?
     /// Where the DNS pods run, or nil if there are fewer than two.
     public var dnsPlacement: DNSPlacement?
     /// The health of the cluster's DNS, or nil if it wasn't checked.
@@ -154,7 +160,7 @@ public struct ClusterObservation: Codable, Sendable, Equatable {
         case api
         case controlPlane = "masters"
         case nodes, manifestsDigest, addons, lostObjects, addonNeeds, idleObjects, editedObjects, outdatedTokens, dnsPlacement, names,
-            workload, machinesWithoutImages
+            workload, machinesWithoutImages, keptObjects, helmReleases, helmFailure
     }
 
     public init(
@@ -178,6 +184,17 @@ public struct ClusterObservation: Codable, Sendable, Equatable {
         public init(cause: String, command: String) {
             self.cause = cause
             self.command = command
+        }
+    }
+
+    public struct KeptObject: Codable, Sendable, Equatable {
+        public var title: String
+        /// Whether it is a custom resource, as opposed to an object that is known to hold data.
+        public var isCustom: Bool
+
+        public init(title: String, isCustom: Bool) {
+            self.title = title
+            self.isCustom = isCustom
         }
     }
 

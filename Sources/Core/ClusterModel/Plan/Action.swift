@@ -40,6 +40,10 @@ public indirect enum Action: Codable, Sendable, Equatable {
         case applyManifests = "apply-manifests"
         case applyAddon = "apply-addon"
         case removeAddon = "remove-addon"
+        case deleteKeptObjects = "delete-kept-objects"
+        case applyRelease = "apply-release"
+        case uninstallRelease = "uninstall-release"
+        case disownRelease = "disown-release"
         case spreadDNS = "spread-dns"
         case admitNode = "admit-node"
         case deleteNode = "delete-node"
@@ -241,6 +245,14 @@ public enum ClusterAction: Codable, Sendable, Equatable {
     case applyAddon(digest: String, version: KubernetesVersion? = nil, resets: Bool? = nil)
     /// Removes all objects of an add-on.
     case removeAddon
+    /// Deletes objects that left an add-on earlier, and were kept then.
+    case deleteKeptObjects
+    /// Installs, upgrades or adopts a Helm release.
+    /// - Parameter revision: the release's newest revision during planning, or nil if it had none.
+    case applyRelease(digest: String, revision: Int?, change: ReleaseChange)
+    case uninstallRelease(revision: Int)
+    /// Stops managing a Helm release, and leaves it installed.
+    case disownRelease
     /// Moves one DNS pod if all of them share a node and another node can take it.
     case spreadDNS
     /// Waits for the node, sets its pod range and labels, verifies it, and removes its startup taint.
@@ -263,6 +275,10 @@ public enum ClusterAction: Codable, Sendable, Equatable {
         case .applyManifests: .applyManifests
         case .applyAddon: .applyAddon
         case .removeAddon: .removeAddon
+        case .deleteKeptObjects: .deleteKeptObjects
+        case .applyRelease: .applyRelease
+        case .uninstallRelease: .uninstallRelease
+        case .disownRelease: .disownRelease
         case .spreadDNS: .spreadDNS
         case .admitNode: .admitNode
         case .deleteNode: .deleteNode
@@ -273,6 +289,11 @@ public enum ClusterAction: Codable, Sendable, Equatable {
         case .validateNode: .validateNode
         }
     }
+}
+
+/// What `applyRelease` does to a Helm release.
+public enum ReleaseChange: String, Codable, Sendable {
+    case install, upgrade, adopt
 }
 
 /// Actions on Slipway's own state and secrets.

@@ -62,6 +62,7 @@ extension Step {
         case .stageBinaries, .installBinaries, .startServices, .startEtcd, .connect, .keepRecoveryKit, .ensureNetwork, .createMachine,
             .startMachine, .resizeMachine, .setRoute, .deleteRoute, .deleteNetwork, .deleteVolume, .publishIssuer, .withdrawIssuers,
             .formEtcd, .joinEtcd, .leaveEtcd, .handOverEtcd, .restoreEtcd, .waitForAPI, .applyManifests, .applyAddon, .removeAddon,
+            .deleteKeptObjects, .applyRelease, .uninstallRelease, .disownRelease,
             .taintNode, .uncordonNode, .validateNode, .ensureSecrets, .markEtcd, .useIssuer, .markDeleting, .forgetCluster:
             .none
         }

@@ -53,6 +53,7 @@ extension Plan {
         case deleteVolumes = "--delete-volumes"
         case deleteCustomObjects = "--delete-custom-objects"
         case deleteManifestData = "--delete-manifest-data"
+        case overwriteManifestData = "--overwrite-manifest-data"
 
         /// Completes the sentence "The plan may ...".
         public var explanation: String {
@@ -64,6 +65,7 @@ extension Plan {
             case .deleteVolumes: "delete persistent volumes with their machines"
             case .deleteCustomObjects: "delete custom resources that were removed from the manifests"
             case .deleteManifestData: "delete the CRDs, volume claims and custom resources that were removed from charts"
+            case .overwriteManifestData: "replace generated passwords in Secrets, and remove fields from CRDs"
             }
         }
     }

@@ -46,10 +46,12 @@ public struct Plan: Codable, Sendable, Equatable {
     public var consents: [Consent]?
     /// Set only in the preview of a saved plan that covers later phases too.
     public var limits: PlanLimits?
+    /// The entries of `manifests` whose objects were edited outside Slipway. Set only in a preview, and nil if there are none.
+    public var editedManifests: [String]?
 
     private enum CodingKeys: String, CodingKey {
         case formatVersion, intent, cluster, steps, tokens, warnings, notes, deletesVolumes, needsRoll, givesHostsBack, networkSummary
-        case deferrals, forecast, opensTheWay, location, outages, startsFirst, turns, pools, consents, limits
+        case deferrals, forecast, opensTheWay, location, outages, startsFirst, turns, pools, consents, limits, editedManifests
     }
 
     public init(
@@ -82,6 +84,12 @@ public struct Plan: Codable, Sendable, Equatable {
 
     public func isDeferred(by reason: Deferral) -> Bool { deferrals?.contains(reason) == true }
 
+    /// The error of the first step that is known to fail.
+    public var rejection: SlipwayError? { steps.lazy.compactMap(\.rejection).first }
+
+    /// The losses of objects' data that the user hasn't allowed.
+    public var refusedLosses: [DataLoss] { steps.flatMap { $0.losses ?? [] }.filter { !$0.isAllowed } }
+
     /// The machines that the plan creates, in step order.
     public var newMachines: [DesiredMachine] {
         steps.compactMap { step in
@@ -110,8 +118,14 @@ public struct Step: Codable, Sendable, Equatable, Identifiable {
     public var reason: Reason
     /// The Kubernetes objects that the step deletes. Nil if there are none, or if the API was unreachable.
     public var deletes: [DeletedObject]?
-    /// The objects of a stored entry of `manifests` that the step creates, changes or runs. Nil for other steps.
+    /// The objects of a stored entry that the step creates, changes or runs. Nil for other steps.
     public var objects: [ObjectChange]?
+    /// The losses among `deletes` and `objects` that need consent. Nil if there are none.
+    public var losses: [DataLoss]?
+    /// The error that the step is known to fail with.
+    @Transient public var rejection: SlipwayError?
+    /// The plan's warnings that are about this step's objects.
+    @Transient public var warnings: [Advice]?
 
     public init(
         _ address: Address, _ action: Action, after: [String] = [], tokens: [Token] = [], guards: [Guard] = [], reason: Reason
@@ -138,7 +152,7 @@ public struct Step: Codable, Sendable, Equatable, Identifiable {
     }
 
     /// Whether the step can't be undone.
-    public var isIrreversible: Bool { action.isIrreversible || deletes?.contains { $0.holdsData == true } == true }
+    public var isIrreversible: Bool { action.isIrreversible || losses != nil || deletes?.contains { $0.holdsData == true } == true }
 }
 
 /// A Kubernetes object that a step deletes.

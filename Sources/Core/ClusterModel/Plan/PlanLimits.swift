@@ -6,7 +6,7 @@ public struct PlanLimits: Codable, Sendable, Equatable {
     public var drains: [String]
     /// The machines that may be drained, stopped and deleted. Sorted.
     public var deletes: [String]
-    /// The titles of the Kubernetes objects that may be deleted along with their data. Sorted.
+    /// The titles of the Kubernetes objects whose data may be deleted or overwritten. Sorted.
     public var deletesObjects: [String]
 
     public init(drains: [String] = [], deletes: [String] = [], deletesObjects: [String] = []) {
@@ -17,9 +17,11 @@ public struct PlanLimits: Codable, Sendable, Equatable {
 
     /// Creates the narrowest limits that allow these plans.
     public init(allowing plans: [Plan]) {
+        let steps = plans.flatMap(\.steps)
+        let deleted: [String] = steps.flatMap { $0.deletes ?? [] }.filter { $0.holdsData == true }.map(\.title)
         self.init(
             drains: plans.flatMap(\.disruptions).map(\.machine), deletes: plans.flatMap { $0.targets(of: .deleteMachine) },
-            deletesObjects: plans.flatMap(\.steps).flatMap { $0.deletes ?? [] }.filter { $0.holdsData == true }.map(\.title))
+            deletesObjects: deleted + steps.flatMap { $0.losses ?? [] }.map(\.title))
     }
 
     /// Describes what the plan does beyond these limits, for example `delete demo-nodes-a-3`. Empty if it stays within them.

@@ -38,6 +38,12 @@ public protocol ClusterAccess: Sendable {
     func takeOverFields(of object: JSONValue, from managers: Set<String>) async throws
     /// Performs `apply` as a dry run.
     func forecast(applying object: JSONValue) async throws -> ApplyForecast
+    /// Tries what Helm's client-side mode does to an object, as a dry run.
+    /// - Parameter patch: a JSON merge patch for the live object, or nil to create it.
+    /// - Returns: why the API would reject that, or nil if it wouldn't or if that depends on other objects.
+    func rejection(of object: JSONValue, patch: JSONValue?) async throws -> String?
+    /// Returns the `metadata` of each object in the list at an API path, without transferring the rest.
+    func metadata(at path: String) async throws -> [JSONValue]
     /// Returns the objects of a kind that have a label, as `NAMESPACE/NAME`, or as `NAME` if they are cluster-scoped. Omits objects that
     /// are being deleted. Returns nil if the API doesn't serve the kind.
     func names(of kind: ObjectKind, label: String) async throws -> Set<String>?
@@ -68,6 +74,14 @@ public protocol ClusterAccess: Sendable {
 extension ClusterAccess {
     /// The default, for implementations in which `apply` replaces the whole object.
     public func takeOverFields(of object: JSONValue, from managers: Set<String>) async throws {}
+
+    /// The default, for implementations that validate nothing.
+    public func rejection(of object: JSONValue, patch: JSONValue?) async throws -> String? { nil }
+
+    /// The default, for implementations in which whole objects are cheap.
+    public func metadata(at path: String) async throws -> [JSONValue] {
+        (try await get(path: path)?["items"]?.elements ?? []).compactMap { $0["metadata"] }
+    }
 
     /// The default, for implementations in which listing all nodes is cheap.
     public func node(_ name: String) async throws -> NodeObservation? { try await nodes().first { $0.name == name } }
@@ -124,6 +138,8 @@ public struct ApplyForecast: Sendable, Equatable {
     public var refusal: String?
     /// Whether the API only rejects changes to immutable fields, and would accept the object as a new one.
     public var needsRecreation: Bool
+    /// Whether changes to other objects may remove the reason for the refusal.
+    public var dependsOnOthers = false
 
     public init(overwritten: [String] = [], refusal: String? = nil, needsRecreation: Bool = false) {
         self.overwritten = overwritten

@@ -41,9 +41,9 @@ extension Cluster {
     public func attaching(secretContents contents: [String: Secret]) -> Cluster {
         var cluster = self
         cluster.spec.changeSecretFiles { _, file in file.secretContent = file.secretVersion.flatMap { contents[$0] } }
-        for (index, manifest) in (spec.manifests ?? []).enumerated() {
-            cluster.spec.manifests?[index].secretContent = manifest.storedVersion.flatMap { contents[$0] }
-        }
+        var entries = spec.entries
+        for index in entries.indices { entries[index].secretContent = entries[index].storedVersion.flatMap { contents[$0] } }
+        cluster.spec.replaceEntries(with: entries)
         return cluster
     }
 }

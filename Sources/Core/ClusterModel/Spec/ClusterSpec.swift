@@ -42,6 +42,10 @@ public struct ClusterSpec: Codable, Sendable, Equatable {
     public var addons: [AddonSpec]?
     /// The user's own Kubernetes objects.
     public var manifests: [ManifestSpec]?
+    /// The charts that Helm installs.
+    public var helmReleases: [ManifestSpec]?
+    /// The titles of the Kubernetes objects whose data a plan may delete or overwrite without a flag.
+    public var allowDataLoss: [String]?
     /// Registries that need mirrors, a certificate authority or a login.
     public var registries: [RegistrySpec]?
     /// If nil, machines connect directly.

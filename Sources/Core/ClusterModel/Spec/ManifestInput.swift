@@ -30,10 +30,12 @@ public struct RenderRequest: Codable, Sendable, Hashable {
 
 /// The result of rendering an entry.
 public struct RenderedObjects: Sendable {
-    /// See `StoredObjects` for this and the next two properties.
+    /// See `StoredObjects` for this and the next four properties.
     public var outline: [JSONValue] = []
     public var schemas: [String: String] = [:]
     public var ignoredHooks: [String] = []
+    public var chart: StoredObjects.Chart?
+    public var gaps: StoredObjects.Gaps?
     /// The outline of a second rendering. Whatever differs is generated.
     public var secondOutline: [JSONValue] = []
     /// The digest of the archive that was pulled, if any.

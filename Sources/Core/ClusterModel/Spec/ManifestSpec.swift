@@ -1,4 +1,4 @@
-/// The user's own Kubernetes objects, which Slipway applies as part of the cluster.
+/// An entry of `manifests` or `helmReleases`: the user's own Kubernetes objects, which are part of the cluster.
 ///
 /// Small entries without secret data keep their objects in `content`. All others are *stored*: their objects are among the cluster's
 /// encrypted secrets, and the spec has only their version.
@@ -12,6 +12,7 @@ public struct ManifestSpec: Sendable {
     /// The objects as YAML. Empty for a stored entry.
     public var content: String
     public var settings = Settings()
+    public var helm = HelmOptions()
     /// The name of the objects among the cluster's secrets. Its first half changes only if the objects do.
     public var storedVersion: String?
 
@@ -38,11 +39,26 @@ public struct ManifestSpec: Sendable {
         public var release: String?
         public var certificatesRevision: Int?
         public var secretsRevision: Int?
+        public var crds: DefinitionPolicy?
 
         public init() {}
 
         /// Whether Helm pulls the chart from a repository or registry.
         public var isPulled: Bool { repository != nil || chart?.hasPrefix("oci://") == true }
+    }
+
+    /// What happens to the files in a chart's `crds` folder.
+    public enum DefinitionPolicy: String, Codable, Sendable, CaseIterable {
+        case create, update, skip
+    }
+
+    /// The fields of a Helm release that don't affect its objects. They can change without its chart and values.
+    public struct HelmOptions: Codable, Sendable, Hashable {
+        public static let defaultTimeout = Seconds(600)
+
+        public var wait: Bool?
+        public var timeout: Seconds?
+        public var managed: Bool?
     }
 
     public init(name: String, files: [String]? = nil, content: String = "") {
@@ -53,14 +69,19 @@ public struct ManifestSpec: Sendable {
 
     public var isStored: Bool { storedVersion != nil }
 
+    public var chartNamespace: String { settings.namespace ?? "default" }
+    public var releaseName: String { settings.release ?? name }
+    /// `NAMESPACE/NAME`, which identifies a chart's release in the cluster.
+    public var releaseID: String { "\(chartNamespace)/\(releaseName)" }
+
     /// The part of `storedVersion` that identifies the objects.
     public var objectsID: String? { storedVersion.map { String($0.prefix(Self.pendingVersion.count / 2)) } }
 }
 
 extension ManifestSpec: Hashable {
     public static func == (left: Self, right: Self) -> Bool {
-        (left.name, left.files, left.content, left.settings, left.storedVersion)
-            == (right.name, right.files, right.content, right.settings, right.storedVersion)
+        (left.name, left.files, left.content, left.settings, left.helm, left.storedVersion)
+            == (right.name, right.files, right.content, right.settings, right.helm, right.storedVersion)
     }
 
     public func hash(into hasher: inout Hasher) {
@@ -80,10 +101,12 @@ extension ManifestSpec: Codable {
             content: try version == nil ? fields.decode(String.self, forKey: .content) : "")
         storedVersion = version
         settings = try Settings(from: decoder)
+        helm = try HelmOptions(from: decoder)
     }
 
     public func encode(to encoder: any Encoder) throws {
         try settings.encode(to: encoder)
+        try helm.encode(to: encoder)
         var fields = encoder.container(keyedBy: CodingKeys.self)
         try fields.encode(name, forKey: .name)
         try fields.encodeIfPresent(files, forKey: .files)
@@ -95,12 +118,22 @@ extension ManifestSpec: Codable {
 }
 
 extension ClusterSpec {
-    /// The versions of the stored entries of `manifests`.
-    public var storedManifestVersions: Set<String> { Set((manifests ?? []).compactMap(\.storedVersion)) }
+    /// The entries of `manifests`, followed by those of `helmReleases`. Their names are unique.
+    public var entries: [ManifestSpec] { (manifests ?? []) + (helmReleases ?? []) }
+
+    /// Replaces `entries` with as many others.
+    public mutating func replaceEntries(with new: [ManifestSpec]) {
+        let count = manifests?.count ?? 0
+        if manifests != nil { manifests = Array(new.prefix(count)) }
+        if helmReleases != nil { helmReleases = Array(new.dropFirst(count)) }
+    }
+
+    /// The versions of the stored entries.
+    public var storedManifestVersions: Set<String> { Set(entries.compactMap(\.storedVersion)) }
 
     /// The objects that the stored entries carry for the secrets, by version.
     public var manifestContents: [String: Secret] {
-        (manifests ?? []).reduce(into: [:]) { contents, manifest in
+        entries.reduce(into: [:]) { contents, manifest in
             if let version = manifest.storedVersion, let content = manifest.secretContent { contents[version] = content }
         }
     }

@@ -1,6 +1,9 @@
-/// The objects of a stored entry of `manifests`, as the cluster's secrets keep them.
+public import Foundation
+
+/// The objects of a stored entry, as the cluster's secrets keep them.
 public struct StoredObjects: Codable, Sendable, Equatable {
-    public static let currentFormatVersion = 1
+    /// The format of a Helm release, whose outline can't be applied. Other entries are still version 1.
+    public static let currentFormatVersion = 2
 
     /// The inputs that produced the objects.
     public struct Inputs: Codable, Sendable, Equatable {
@@ -18,7 +21,40 @@ public struct StoredObjects: Codable, Sendable, Equatable {
         }
     }
 
-    public var formatVersion = StoredObjects.currentFormatVersion
+    /// A chart that Helm installs. Its `outline` only names the objects that it has without a cluster, apart from CRDs.
+    public struct Chart: Codable, Sendable, Equatable {
+        /// Text is kept apart, because its Base64 would compress to three times the size.
+        private var texts: [String: String] = [:]
+        private var binaries: [String: Data] = [:]
+        /// The objects of its `crds` folder. Their schemas are in `schemas`.
+        public var definitions: [JSONValue] = []
+        /// Why it can't be rendered without a cluster, or nil if it can.
+        public var renderingProblem: String?
+
+        public init(files: [String: Data]) {
+            for (path, bytes) in files {
+                // A decoder may drop a byte order mark.
+                let text = bytes.first == 0xEF ? nil : String(validating: bytes, as: UTF8.self)
+                if let text { texts[path] = text } else { binaries[path] = bytes }
+            }
+        }
+
+        /// The archive, or the files of a folder, by path.
+        public var files: [String: Data] { binaries.merging(texts.mapValues { Data($0.utf8) }) { $1 } }
+    }
+
+    /// What a rendered chart would get from Helm, and doesn't get from Slipway.
+    public struct Gaps: Codable, Sendable, Equatable {
+        public var differsInUpgrades = false
+        public var usesLookup = false
+        /// The APIs that its templates test for, and that the rendering lacked.
+        public var absentAPIs: [String] = []
+        public var uninstallHooks: [String] = []
+
+        public init() {}
+    }
+
+    public var formatVersion: Int
     public var inputs: Inputs
     /// The objects, with CRDs reduced to the names of their versions.
     public var outline: [JSONValue]
@@ -28,9 +64,15 @@ public struct StoredObjects: Codable, Sendable, Equatable {
     public var ignoredHooks: [String]
     /// The passwords, keys and certificates that the chart generated, by field.
     public var generated: [String: [String]] = [:]
+    /// Nil unless the entry is a Helm release.
+    public var chart: Chart?
+    /// Nil unless the entry is a rendered chart.
+    public var gaps: Gaps?
 
     public init(_ rendered: RenderedObjects, from inputs: Inputs) {
+        formatVersion = rendered.chart == nil ? 1 : Self.currentFormatVersion
         self.inputs = inputs
+        (chart, gaps) = (rendered.chart, rendered.gaps)
         outline = rendered.outline
         schemas = rendered.schemas
         ignoredHooks = rendered.ignoredHooks

@@ -1,7 +1,7 @@
 /// The name of a resource that a plan can act on, for example `machine/demo-nodes-a-3`.
 public struct Address: Hashable, Sendable, Comparable {
     public enum Kind: String, Codable, Sendable, CaseIterable, Comparable {
-        case cluster, network, machine, host, route, etcd, service, node, pod, volume, manifests, addon, secrets, state, kubeconfig
+        case cluster, network, machine, host, route, etcd, service, node, pod, volume, manifests, addon, release, secrets, state, kubeconfig
 
         public static func < (left: Self, right: Self) -> Bool { left.rawValue < right.rawValue }
     }

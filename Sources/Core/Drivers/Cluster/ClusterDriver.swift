@@ -28,6 +28,9 @@ public struct ClusterDriver: Driver {
     package var cloudToken: Secret?
     /// Adds the objects of stored manifests to a state.
     package var loadingObjects: @Sendable (ClusterState) async throws -> ClusterState = { $0 }
+    /// Returns the stored renderings of `manifests`, including earlier ones.
+    package var renderings: @Sendable () async throws -> [StoredObjects] = { [] }
+    package var helm: (any HelmAccess)?
     private let podNetwork = PodNetworkCheck()
     /// Returns the problems of the control plane and of one machine.
     let problems: @Sendable (_ machine: String) async throws -> [String]
@@ -77,6 +80,12 @@ public struct ClusterDriver: Driver {
                 throw error.hidingValues(of: entry, token: cloudToken)
             }
         case .removeAddon: return try await removeAddon(step, state: try await loadingObjects(state), cluster: cluster, context: context)
+        case .deleteKeptObjects: return .unchanged
+        case .applyRelease(_, let revision, _):
+            return try await applyRelease(step, planned: revision, state: try await loadingObjects(state), context: context)
+        case .uninstallRelease(let revision):
+            return try await uninstallRelease(step, planned: revision, state: try await loadingObjects(state), context: context)
+        case .disownRelease: return try await disownRelease(step, state: state, context: context)
         case .spreadDNS: return try await spreadDNS(state: state, cluster: cluster, context: context)
         case .admitNode(var design):
             // The plan couldn't know which of the pool's instance types would have capacity.

@@ -14,6 +14,8 @@ struct RetryingAccess {
     func forecast(applying object: JSONValue) async throws -> ApplyForecast {
         try await retrying { try await access.forecast(applying: object) }
     }
+    func metadata(at path: String) async throws -> [JSONValue] { try await retrying { try await access.metadata(at: path) } }
+    func patch(path: String, _ patch: JSONValue) async throws { try await retrying { try await access.patch(path: path, patch) } }
     func apply(_ object: JSONValue) async throws { try await retrying { try await access.apply(object) } }
     func takeOverFields(of object: JSONValue, from managers: Set<String>) async throws {
         try await retrying { try await access.takeOverFields(of: object, from: managers) }

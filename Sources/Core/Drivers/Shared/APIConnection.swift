@@ -38,15 +38,10 @@ public actor APIConnection {
 
     /// - Throws: `.failed` while the cluster has no network or no secrets.
     public func access(_ state: ClusterState) async throws -> any ClusterAccess {
-        guard let network = state.network else {
-            throw SlipwayError(
-                .failed, at: Address(.cluster, state.name), doing: "connecting to the API", cause: "the cluster has no network yet",
-                hint: "run create or update first")
-        }
-        let servers = try await servers(of: state, network)
+        let servers = try await servers(of: state)
         if let access = reusableAccess(at: servers) { return access }
         let now = run.now()
-        let access = try await connect(to: servers, now: now)
+        let access = try connect(try await endpoint(of: servers, now: now))
         // If two callers connected concurrently, keep the first connection.
         if let first = reusableAccess(at: servers) {
             await access.close()
@@ -55,6 +50,18 @@ public actor APIConnection {
         if let current { replaced.append(current.access) }
         current = (servers, access, until: now.addingTimeInterval(APIConnection.certificateLifetime / .seconds(1)))
         return access
+    }
+
+    /// Returns one server that is ready, for a program that can't fail over. A tunnel to it lasts as long as this process's logins.
+    func endpoint(_ state: ClusterState) async throws -> APIEndpoint {
+        var servers = try await servers(of: state)[...]
+        while servers.count > 1, let server = servers.first {
+            let access = try await connectDirectly(to: server)
+            let isReady = await access.health().status == .ready
+            await access.close()
+            servers = isReady ? [server] : servers.dropFirst()
+        }
+        return try await endpoint(of: Array(servers), now: run.now())
     }
 
     private func reusableAccess(at servers: [Server]) -> (any ClusterAccess)? {
@@ -66,19 +73,24 @@ public actor APIConnection {
         return current.access
     }
 
-    private func connect(to servers: [Server], now: Date) async throws -> any ClusterAccess {
+    private func endpoint(of servers: [Server], now: Date) async throws -> APIEndpoint {
         guard let first = servers.first else {
             throw SlipwayError(.unreachable, doing: "connecting to the API", cause: "the cluster has no control plane machine")
         }
         var endpoint = try await secretsCache.secrets().adminEndpoint(url: first.url, ttl: APIConnection.certificateLifetime, now: now)
         endpoint.connectsTo = first.connectsTo
         endpoint.others = servers.dropFirst().map { ($0.url, $0.connectsTo) }
-        return try connect(endpoint)
+        return endpoint
     }
 
     /// Returns the network's API address, or every control plane machine if no address fails over by itself. Inside the cluster it
     /// also returns the machines, because a load balancer doesn't route a machine's connection back to that machine.
-    private func servers(of state: ClusterState, _ network: NetworkRecord) async throws -> [Server] {
+    private func servers(of state: ClusterState) async throws -> [Server] {
+        guard let network = state.network else {
+            throw SlipwayError(
+                .failed, at: Address(.cluster, state.name), doing: "connecting to the API", cause: "the cluster has no network yet",
+                hint: "run create or update first")
+        }
         let inside: [Server] = state.apiMachines.compactMap { insideServer(on: $0) }
         guard inside.isEmpty else { return inside }
         let traits = state.desired.spec.cloud.provider.traits

@@ -80,6 +80,8 @@ package struct ClusterClients: Sendable {
             kubelets: seen.map { KubeletCheck(login: login, seen: $0) }, problems: guards.problems, blockers: guards.blockers)
         cluster.overrides = guards.drain
         cluster.loadingObjects = { [objects] in try await objects.loading(into: $0) }
+        cluster.renderings = { [objects] in try await objects.renderings() }
+        cluster.helm = infrastructure.helm
         cluster.cloudToken = infrastructure.cloudToken
         cluster.absent = machines.absent
         cluster.evictionOrder = EvictionOrder(for: plan, seen: seen)

@@ -13,6 +13,8 @@ public struct Infrastructure: Sendable {
     public var forInventory: (@Sendable (HostInventory) -> (cloud: any Cloud, hosts: any HostAccess))?
     /// The token for the cloud's API, on clouds whose add-ons need it too. Slipway gives it to them, and never stores it.
     public var cloudToken: Secret?
+    /// Nil for a cluster that Helm can't reach.
+    public var helm: (any HelmAccess)?
     /// Whether this process runs in the cluster's own network.
     public var isInside = false
     /// Returns the running Slipway's executable, followed by its libraries. Nil for simulated machines, which need none.

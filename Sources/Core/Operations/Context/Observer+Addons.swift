@@ -85,5 +85,5 @@ extension Observer {
 }
 
 extension Dictionary {
-    fileprivate var nilIfEmpty: Self? { isEmpty ? nil : self }
+    var nilIfEmpty: Self? { isEmpty ? nil : self }
 }

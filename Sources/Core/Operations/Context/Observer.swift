@@ -125,6 +125,7 @@ package struct Observer: Sendable {
                 let nodes = tasks.start { try await access.nodes() }
                 let marker = tasks.start { try await access.get(path: ClusterManifests.recordPath) }
                 let addons = tasks.start { try await self.addons(access, of: state) }
+                let releases = tasks.start { self.workload == .nothing ? [] : try await access.metadata(at: HelmRevision.listPath) }
                 let names = tasks.start { await self.names(cloud, state: state) }
                 let workload = tasks.start { try await self.workload(access) }
                 var seen = ClusterObservation(
@@ -132,6 +133,7 @@ package struct Observer: Sendable {
                     manifestsDigest: ClusterManifests.digest(in: try await marker.value, cluster: state.identity), names: await names.value,
                     workload: try await workload.value)
                 (seen.addons, seen.lostObjects, seen.addonNeeds, seen.idleObjects, seen.machinesWithoutImages) = try await addons.value
+                seen.helmReleases = HelmRevision.newest(among: try await releases.value).nilIfEmpty
                 if self.workload != .nothing, seen.addons?[AddonSpec.dns] != nil {
                     seen.dnsPlacement = try? await DNSPods(in: access).placement(among: seen.nodes)
                 }

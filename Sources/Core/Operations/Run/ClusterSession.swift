@@ -20,6 +20,8 @@ struct ClusterSession: Sendable {
     var fixedObservation: Observation?
     /// Plans that a preview takes as applied. Further plans are then predictions, which only serve to list disruptions.
     var assumedPlans: [Plan] = []
+    var helmTurn = HelmTurn.never
+    var isPreview = false
 
     /// Results that the session keeps between plans.
     actor Memory {
@@ -150,13 +152,14 @@ struct ClusterSession: Sendable {
             var input = PlanningInput(
                 desired: sized, state: state, observation: facts, hasSecrets: version != nil, content: content,
                 now: context.run.now(), drain: drain)
-            input.fullZones = full
+            (input.fullZones, input.helmTurn) = (full, helmTurn)
             return Planner.addingLastSteps(to: try planner(input), input)
         }
         guard assumedPlans.isEmpty else { return made.plan }
         let seen = made.seen
         var plan = made.plan
         try RollbackGuard.check(plan, seen: seen)
+        try await requireHelm(for: desired, state: state, seen: seen)
         if let note = plan.noteOnOtherRestarts { plan.notes = (plan.notes ?? []) + [note] }
         // For existing machines these warnings would come too late.
         if plan.steps.contains(where: { [.createMachine, .resizeMachine].contains($0.action.name) }) {
@@ -174,7 +177,8 @@ struct ClusterSession: Sendable {
         // A saved plan is planned again with the pods of its time, but it would take down those of today.
         let current = await memory.observation ?? seen
         return try await RunContext.waiting { [plan] in
-            let plan = try await addingOutages(to: plan, towards: desired, seen: current, drain: drain)
+            var plan = try await addingOutages(to: plan, towards: desired, seen: current, drain: drain)
+            plan = try await addingHelmForecast(plan, desired: desired, state: state, seen: seen, drain: drain)
             return try await addingObjectForecast(plan, desired: desired, state: state, seen: seen, drain: drain)
         }
     }

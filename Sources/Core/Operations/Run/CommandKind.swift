@@ -67,6 +67,14 @@ enum CommandKind: Equatable {
         }
     }
 
+    var helmTurn: HelmTurn {
+        switch self {
+        case .create, .update, .apply: .withUpdate
+        case .applyPhases, .reconcile: .afterRoll
+        default: .never
+        }
+    }
+
     /// Whether the command works with the spec that was applied last, so that changes in the stored one stay pending.
     var isNarrow: Bool {
         switch self {

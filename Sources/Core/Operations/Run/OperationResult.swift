@@ -18,5 +18,6 @@ public struct OperationResult: Sendable {
         self.report = report
         differsFromSpec = report == nil && plan.needsRoll == true
         missingConsents = plan.outages?.contains(where: \.needsConsent) == true ? [.skipPodWait] : []
+        missingConsents += Plan.Consent.allCases.filter { consent in plan.refusedLosses.contains { $0.consent == consent } }
     }
 }

@@ -87,6 +87,7 @@ extension Phases {
                 plan.warnings += ((later.last?.warnings ?? []) + budgets).filter { !known.contains($0) }
             }
         }
+        if isRollPhase, let current { plan.addHelmSteps(of: current) }
         let shown = plan.disruptionsByMachine
         forecast.disruptions = all.filter { shown[$0.key] == nil }.sorted { $0.key < $1.key }
             .map { Disruption(machine: $0.key, actions: $0.value) }
@@ -147,6 +148,11 @@ extension Phases {
         return roll
     }
 
+    /// Refuses a command whose Helm releases would be refused after its roll.
+    func checkLaterReleases() async throws {
+        if case .success(let roll) = try await laterRoll() { try await enforce([.objects], on: roll.plan) }
+    }
+
     /// Plans the command's later roll now, or returns a blocker that earlier phases may still remove. Returns nil if there is no roll.
     private func laterRoll() async throws -> Result<AuditedPlan, SlipwayError>? {
         var roll = run
@@ -179,6 +185,17 @@ extension Plan {
         var plan = self
         plan.warnings = warnings.map { $0.omitting("rolling-update cluster \(cluster.name)") }
         return plan
+    }
+
+    /// Adds the work on Helm releases that follows a later roll, so that it is reviewed too.
+    fileprivate mutating func addHelmSteps(of roll: Plan) {
+        var known = Set(steps.map(\.id))
+        for var step in roll.steps.drop(while: { $0.address.kind != .release }) where !known.contains(step.id) {
+            step.after.removeAll { !known.contains($0) }
+            known.insert(step.id)
+            steps.append(step)
+            warnings += (step.warnings ?? []).filter { !warnings.contains($0) }
+        }
     }
 
     fileprivate var disruptionsByMachine: [String: [Action.Name]] {

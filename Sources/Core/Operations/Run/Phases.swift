@@ -26,6 +26,7 @@ struct Phases {
                 try await open.prepareUpgrade(to: desired, for: roll?.plan)
             }
         }
+        if command == .reconcile, desired.spec.helmReleases != nil { try await checkLaterReleases() }
         let formerURL = try await exportedAPIURL()
         let isResumed = await !session.unfinishedSteps.isEmpty
         var results: [OperationResult] = []

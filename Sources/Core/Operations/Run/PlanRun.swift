@@ -67,6 +67,8 @@ extension OperationContext {
         if run.needsImages { try await ImageStore(state.name, in: store).check(desired, stored: state.desired) }
         if yes, command.updatesAllMachines { try await replaceUnusedFutureCAs(in: session) }
         return try await ClusterSession.open(self, session, place: state.place(towards: desired)) { open in
+            var open = open
+            (open.helmTurn, open.isPreview) = (command.helmTurn, !yes)
             if command.checksCloud {
                 try await open.preflight(desired, from: state, isRequired: yes || open.cloud.provider.traits.isCheckedInPreview)
                 if yes { try await open.cloud.prepare() }

@@ -59,6 +59,7 @@ extension Infrastructure {
         var infrastructure = guardingCloud(with: fence)
         infrastructure.hosts = FencedHosts(base: hosts, fence: fence)
         infrastructure.connect = { [connect] in FencedCluster(base: try connect($0), fence: fence) }
+        infrastructure.helm = helm.map { FencedHelm(base: $0, fence: fence) }
         return infrastructure
     }
 }

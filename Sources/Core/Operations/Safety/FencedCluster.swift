@@ -23,6 +23,8 @@ struct FencedCluster: ClusterAccess {
     func boundVolumes(among nodes: [NodeObservation]) async throws -> [BoundVolume] { try await base.boundVolumes(among: nodes) }
     func names(of kind: ObjectKind, label: String) async throws -> Set<String>? { try await base.names(of: kind, label: label) }
     func forecast(applying object: JSONValue) async throws -> ApplyForecast { try await base.forecast(applying: object) }
+    func rejection(of object: JSONValue, patch: JSONValue?) async throws -> String? { try await base.rejection(of: object, patch: patch) }
+    func metadata(at path: String) async throws -> [JSONValue] { try await base.metadata(at: path) }
     func get(path: String) async throws -> JSONValue? { try await base.get(path: path) }
     func get(_ object: JSONValue) async throws -> JSONValue? { try await base.get(object) }
     func events(kind: String, name: String) async throws -> [String] { try await base.events(kind: kind, name: name) }

@@ -2,7 +2,7 @@ import ClusterModel
 import Drivers
 import Planning
 
-/// Finds the volumes, pods and applications that a plan would lose without the user's consent.
+/// Finds the objects, volumes, pods and applications that a plan would lose without the user's consent.
 struct LossChecks {
     let plan: Plan
     let state: ClusterState
@@ -14,6 +14,14 @@ struct LossChecks {
     private func command(with consents: [Plan.Consent]) -> Advice {
         let flags = ShellCommand(consents.map(\.rawValue))
         return accepting.map { "\(slipway: "\($0) \(flags)")" } ?? "\(flags)"
+    }
+
+    var objects: Verdict? {
+        if let rejection = plan.rejection { return .refuses(rejection) }
+        let losses = plan.refusedLosses
+        guard !losses.isEmpty else { return nil }
+        let consents = Plan.Consent.allCases.filter { consent in losses.contains { $0.consent == consent } }
+        return .needsConsent(consents, SlipwayError(refusing: losses) { _ in command(with: consents) })
     }
 
     var volumes: Verdict? {

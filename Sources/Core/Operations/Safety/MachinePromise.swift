@@ -66,7 +66,8 @@ struct MachinePromise: Sendable {
             // These change something other than what a machine runs.
             case .cloud(.ensureNetwork), .cloud(.setRoute), .cloud(.deleteRoute), .cloud(.deleteNetwork), .cloud(.deleteVolume),
                 .cloud(.publishIssuer), .cloud(.withdrawIssuers), .machine(.keepRecoveryKit), .cluster(.applyManifests),
-                .cluster(.applyAddon), .cluster(.removeAddon), .cluster(.spreadDNS), .record:
+                .cluster(.applyAddon), .cluster(.removeAddon), .cluster(.deleteKeptObjects), .cluster(.applyRelease),
+                .cluster(.uninstallRelease), .cluster(.disownRelease), .cluster(.spreadDNS), .record:
                 break
             }
         }

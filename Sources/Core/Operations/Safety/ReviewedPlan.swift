@@ -62,6 +62,8 @@ extension Phases {
                 accepting: commandAcceptingLosses)
         }
         switch check {
+        // A repair or a restore must go on without the add-on. Its step is refused instead.
+        case .objects: return run.command.appliesSpec && run.command != .restore ? try await losses().objects : nil
         case .volumes: return try await losses().volumes
         case .pods: return try await losses().pods
         case .outages: return try await losses().outages

@@ -28,10 +28,10 @@ extension ClusterSession {
 
 /// The checks of a command's plan after its audit. The first that objects decides the exit code.
 enum PlanCheck: CaseIterable {
-    case volumes, pods, outages, newMachines, release
+    case objects, volumes, pods, outages, newMachines, release
 
     /// The checks that only compare the plan with the observation, and so can judge a plan whose turn hasn't come.
-    static let losses: [PlanCheck] = [.volumes, .pods, .outages]
+    static let losses: [PlanCheck] = [.objects, .volumes, .pods, .outages]
 }
 
 /// The result of one `PlanCheck`.

@@ -31,6 +31,8 @@ public struct ApplyPlan: Sendable {
             let wanted = try await context.identifyingMovedHosts(in: (spec ?? state.desired).resolved(as: state.desired), state: state)
             let desired = try await context.versioningSecretFiles(in: context.readingMirrorVersions(of: wanted, state: state))
             return try await ClusterSession.open(context, session, place: session.known().place(towards: desired)) { open in
+                var open = open
+                (open.helmTurn, open.isPreview) = (scope == .update ? .withUpdate : .afterRoll, true)
                 try await open.preflight(desired, from: state, isRequired: false)
                 var file: PlanFile
                 switch scope {
@@ -57,6 +59,7 @@ public struct ApplyPlan: Sendable {
             facts = input.observation
             return try Self.update(input)
         }
+        if let rejection = plan.rejection { throw rejection }
         return try PlanFile(state: try await open.session.known(), desired: desired, facts: facts, plan: plan, drain: drain)
     }
 

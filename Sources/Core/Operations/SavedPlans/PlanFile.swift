@@ -118,6 +118,7 @@ public struct PlanFile: Codable, Sendable, Equatable {
                     return step.onlyBringsUp && things.contains(step.machineName)
                 }
                 return (step.deletes ?? []).allSatisfy { planned.deletes?.contains($0) == true }
+                    && (step.losses ?? []).allSatisfy { planned.losses?.contains($0) == true }
             }
     }
 
@@ -131,10 +132,10 @@ public struct PlanFile: Codable, Sendable, Equatable {
     /// - Parameter now: a fresh plan, created with this plan's pods and budgets.
     func differences(from now: PlanFile) throws -> [String] {
         var lines = try changes(stored: now.stored, facts: now.facts)
-        let before = plan.steps.keyed(by: \.id)
-        let after = now.plan.steps.keyed(by: \.id)
+        let (steps, newSteps) = (plan.steps.map(\.withoutRandomParts), now.plan.steps.map(\.withoutRandomParts))
+        let (before, after) = (steps.keyed(by: \.id), newSteps.keyed(by: \.id))
         for step in plan.steps where after[step.id] == nil { lines.append("no longer to be done: \(step.id) (\(step.reason))") }
-        for step in now.plan.steps {
+        for step in newSteps {
             guard let old = before[step.id] else {
                 lines.append("to be done now: \(step.id) (\(step.reason))")
                 continue
@@ -143,12 +144,19 @@ public struct PlanFile: Codable, Sendable, Equatable {
             lines.append(
                 "changed: \(step.id): " + (old.reason == step.reason ? "its order or content" : "\(old.reason), now \(step.reason)"))
         }
-        if lines.isEmpty, plan.steps != now.plan.steps || plan.tokens != now.plan.tokens { lines.append("the order of the steps") }
+        if lines.isEmpty, steps != newSteps || plan.tokens != now.plan.tokens { lines.append("the order of the steps") }
         return lines
     }
 }
 
 extension Step {
+    /// A chart may give objects other names each time that Helm renders it.
+    fileprivate var withoutRandomParts: Step {
+        var step = self
+        if action.name == .applyRelease { step.objects?.removeAll { $0.losesData != true } }
+        return step
+    }
+
     /// Whether the step only brings up a resource that a plan creates or changes. Which of these steps are needed depends on how far the
     /// resource has progressed.
     fileprivate var onlyBringsUp: Bool {

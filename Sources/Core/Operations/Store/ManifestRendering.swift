@@ -11,18 +11,22 @@ extension Cluster {
     ///   - stored: the cluster's stored spec, if any.
     package func renderingManifests(with secrets: ClusterSecrets?, stored: Cluster?) async throws -> Cluster {
         guard !spec.storedManifestVersions.isEmpty else { return self }
-        var rendering = ManifestRendering(self, secrets: secrets, stored: stored?.spec.manifests ?? [])
+        var rendering = ManifestRendering(self, secrets: secrets, stored: stored?.spec.entries ?? [])
         var cluster = self
-        cluster.spec.manifests = try await rendering.result()
+        cluster.spec.replaceEntries(with: try await rendering.result())
         return cluster
     }
 
     /// Renders the spec's charts as for a new cluster.
-    /// - Throws: if one can't be rendered, or its objects can't be applied.
-    public func checkManifests() async throws {
+    /// - Returns: a warning for each Helm release that can't be rendered, which may only be for lack of a cluster.
+    /// - Throws: if another entry can't be rendered, or its objects can't be applied.
+    public func checkManifests() async throws -> [String] {
         var own = self
         own.spec.manifests?.removeAll { $0.isStored && $0.input == nil }
-        _ = try await own.renderingManifests(with: nil, stored: nil)
+        own.spec.helmReleases?.removeAll { $0.input == nil }
+        return try await own.renderingManifests(with: nil, stored: nil).spec.entries.compactMap { entry in
+            entry.objects?.chart?.renderingProblem.map { "\(entry.name): the chart can't be rendered without a cluster: \($0)" }
+        }
     }
 }
 
@@ -41,7 +45,7 @@ private struct ManifestRendering {
         self.cluster = cluster
         self.secrets = secrets
         self.stored = stored
-        entries = cluster.spec.manifests ?? []
+        entries = cluster.spec.entries
     }
 
     mutating func result() async throws -> [ManifestSpec] {
@@ -61,17 +65,22 @@ private struct ManifestRendering {
             }
         }
         try await render(pending, after: previous)
-        try Manifests.checkRendered(entries)
+        try Manifests.checkRendered(entries.filter { !isRelease($0) })
         for index in pending { try assignVersion(index, after: previous[index]) }
-        let size = entries.reduce(0) { $0 + (content(of: $1)?.reveal().count ?? 0) }
+        let sizes = entries.map { (name: $0.name, bytes: content(of: $0)?.reveal().count ?? 0) }.sorted { $0.bytes > $1.bytes }
+        let size = sizes.reduce(0) { $0 + $1.bytes }
         guard size <= Self.maximumBytes else {
+            let largest = sizes.prefix(3).map { "\($0.name) (\($0.bytes >> 10) KiB)" }.joined(separator: ", ")
             throw SlipwayError(
-                .invalidSpec, at: Address(.cluster, cluster.name), doing: "storing the objects of the manifests",
-                cause: "they have \(size >> 10) KiB when compressed, and the limit is \(Self.maximumBytes >> 10)",
-                hint: "install the largest ones by other means, such as a GitOps controller")
+                .invalidSpec, at: Address(.cluster, cluster.name), doing: "storing the manifests and charts",
+                cause:
+                    "they have \(size >> 10) KiB when compressed, and the limit is \(Self.maximumBytes >> 10); the largest are \(largest)",
+                hint: "name a chart's archive from helm package instead of its folder, or install the largest ones by other means")
         }
         return entries
     }
+
+    private func isRelease(_ entry: ManifestSpec) -> Bool { cluster.spec.helmReleases?.contains { $0.name == entry.name } == true }
 
     private func content(of entry: ManifestSpec) -> Secret? {
         entry.secretContent ?? entry.storedVersion.flatMap { secrets?.manifests[$0] }
@@ -84,7 +93,8 @@ private struct ManifestRendering {
             if stored.contains(entry) { return }
             throw entry.missingObjects
         }
-        guard objects.inputs.name == entry.name, objects.inputs.settings == entry.settings else {
+        guard objects.inputs.name == entry.name, objects.inputs.settings == entry.settings, (objects.chart != nil) == isRelease(entry)
+        else {
             throw SlipwayError(
                 .invalidSpec, at: Address(.addon, entry.name), doing: "reading its objects",
                 cause: "the entry was changed, but its storedVersion stands for objects that are already rendered",
@@ -113,10 +123,8 @@ private struct ManifestRendering {
     private func renamedEntry(_ entry: ManifestSpec) throws -> ManifestSpec? {
         guard entry.settings.chart != nil else { return nil }
         let names = Set(entries.map(\.name))
-        func namespace(_ chart: ManifestSpec) -> String { chart.settings.namespace ?? "default" }
-        func release(_ chart: ManifestSpec) -> String { chart.settings.release ?? chart.name }
-        let gone = stored.filter { $0.settings.chart != nil }.filter { !names.contains($0.name) && namespace($0) == namespace(entry) }
-        let sameRelease = gone.first { release($0) == release(entry) }
+        let gone = stored.filter { $0.settings.chart != nil && !names.contains($0.name) && $0.chartNamespace == entry.chartNamespace }
+        let sameRelease = gone.first { $0.releaseName == entry.releaseName }
         // Objects with fixed names are taken over even by another release.
         guard let old = sameRelease ?? gone.first(where: { $0.settings.chart == entry.settings.chart }) else { return nil }
         return try previousEntry(named: old.name)
@@ -151,8 +159,8 @@ private struct ManifestRendering {
         let settings = entry.settings
         var request = RenderRequest(namespace: settings.namespace)
         if settings.chart != nil {
-            request.namespace = settings.namespace ?? "default"
-            request.release = settings.release ?? entry.name
+            request.namespace = entry.chartNamespace
+            request.release = entry.releaseName
             request.values = try ChartPlaceholders.expand(input.values, of: entry.name, in: cluster)
             request.kubernetesVersion = "\(cluster.spec.kubernetesVersion ?? SupportedVersions.example)"
             request.apiVersions = DefinedKind.apiVersions(of: kinds)
@@ -160,6 +168,10 @@ private struct ManifestRendering {
         if request.namespace != nil { request.clusterScopedKinds = DefinedKind.clusterScoped(among: kinds) }
         var inputs = StoredObjects.Inputs(
             name: entry.name, settings: settings, source: SHA256.hash(data: input.source.reveal()).hexadecimal, request: request)
+        // As with Helm itself, a change of the cluster is no reason for an upgrade.
+        if isRelease(entry) {
+            (inputs.request.kubernetesVersion, inputs.request.apiVersions, inputs.request.clusterScopedKinds) = ("", [], [])
+        }
         if let known = [previous, entry.objects].compactMap({ $0 }).first(where: { $0.inputs == inputs }) { return known }
         let rendered = try await input.render(request)
         if let wanted = settings.sha256, let found = rendered.sha256, found != wanted {
@@ -169,6 +181,7 @@ private struct ManifestRendering {
                 hint: "review what changed, then set the entry's sha256 to the new digest")
         }
         inputs.settings.sha256 = rendered.sha256
+        guard rendered.chart == nil else { return StoredObjects(rendered, from: inputs) }
         return try GeneratedData(rendered, from: inputs, after: previous, certificateNames: { CertificateNames.summary(pem: $0) }).objects()
     }
 
@@ -183,9 +196,17 @@ private struct ManifestRendering {
         // Without secrets there is no key, and nothing to tell the objects from. A preview and the create then agree on the version.
         let first = SHA256.hash(data: Array("manifests \(objects.inputs.name)".utf8)).prefix(8).hexadecimal
         let id = secrets?.keyedDigest(of: content) ?? first
-        let isSame = previous?.objects?.outline == objects.outline && previous?.objects?.schemas == objects.schemas
+        let isSame = objects.installsTheSame(as: previous?.objects)
         // Warnings are shown with the step that applies the objects, so they need one.
         let objectsID: String = isSame && objects.warnings.isEmpty ? previous?.objectsID ?? id : id
         (entries[index].storedVersion, entries[index].secretContent) = (objectsID + id, content)
+    }
+}
+
+extension StoredObjects {
+    fileprivate func installsTheSame(as other: StoredObjects?) -> Bool {
+        guard let other, let chart else { return other?.chart == nil && other?.outline == outline && other?.schemas == schemas }
+        return chart.files == other.chart?.files && inputs.request == other.inputs.request
+            && (inputs.settings.crds ?? .create) == (other.inputs.settings.crds ?? .create)
     }
 }

@@ -11,12 +11,12 @@ actor ObjectLoader {
 
     /// Returns the spec with its objects. Missing ones stay nil, so that they block only the step that applies them.
     func loading(into cluster: Cluster) async throws -> Cluster {
-        var cluster = cluster
-        for (index, manifest) in (cluster.spec.manifests ?? []).enumerated() where manifest.objects == nil {
-            guard let version = manifest.storedVersion else { continue }
-            let objects = try await objects(version, carried: manifest.secretContent)
-            cluster.spec.manifests?[index].objects = objects
+        var (cluster, entries) = (cluster, cluster.spec.entries)
+        for (index, entry) in entries.enumerated() where entry.objects == nil {
+            guard let version = entry.storedVersion else { continue }
+            entries[index].objects = try await objects(version, carried: entry.secretContent)
         }
+        cluster.spec.replaceEntries(with: entries)
         return cluster
     }
 
@@ -33,6 +33,15 @@ actor ObjectLoader {
             let version = versions.filter({ $0.hasPrefix(id) }).min()
         else { return nil }
         return try await objects(version, carried: nil)
+    }
+
+    /// Returns every rendering of `manifests` that the secrets still have.
+    func renderings() async throws -> [StoredObjects] {
+        var all: [StoredObjects] = []
+        for version in try await secretsCache.existing()?.manifests.keys.sorted() ?? [] {
+            if let objects = try await objects(version, carried: nil), objects.chart == nil { all.append(objects) }
+        }
+        return all
     }
 
     private func objects(_ version: String, carried: Secret?) async throws -> StoredObjects? {

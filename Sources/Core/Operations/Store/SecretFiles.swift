@@ -19,7 +19,7 @@ extension OperationContext {
         let stored = try await store.readState(cluster.name)?.desired
         let rendered = try await versioned.renderingManifests(with: secrets, stored: stored)
         // A preview stores the spec without its objects.
-        if secrets == nil, let entry = rendered.spec.manifests?.first(where: { $0.isStored && $0.secretContent == nil }) {
+        if secrets == nil, let entry = rendered.spec.entries.first(where: { $0.isStored && $0.secretContent == nil }) {
             throw entry.missingObjects
         }
         return rendered

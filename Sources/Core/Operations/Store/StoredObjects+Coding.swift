@@ -12,7 +12,9 @@ extension StoredObjects {
     init(decoding content: Secret) throws {
         struct Head: Decodable { var formatVersion: Int }
         let data = Data(Gzip.decompress(content.reveal()) ?? [])
-        if let objects = try? JSONDecoder().decode(StoredObjects.self, from: data), objects.formatVersion == Self.currentFormatVersion {
+        if let objects = try? JSONDecoder().decode(StoredObjects.self, from: data),
+            (1...Self.currentFormatVersion).contains(objects.formatVersion)
+        {
             self = objects
             return
         }

@@ -136,8 +136,14 @@ extension Validation.View {
         return Condition(.systemPods, "critical pods and those of \(Validation.systemNamespace) are ready", problems)
     }
 
+    var helmReleases: [(id: String, status: HelmStatus)] {
+        HelmStatus.all(in: desired.spec, releases: observation.cluster.helmReleases, apiHost: state.network?.apiAddress)
+    }
+
     func addons() -> Condition {
-        if observation.cluster.addons == nil, observation.cluster.api.status != .ready { return unreadable(.addons, "add-ons") }
+        if observation.cluster.addons == nil, observation.cluster.helmReleases == nil, observation.cluster.api.status != .ready {
+            return unreadable(.addons, "add-ons")
+        }
         let there = observation.cluster.addons ?? [:]
         var problems = content.addons.filter { there[$0.name] != $0.digest }.map { addon in
             let state = there[addon.name].map {
@@ -153,6 +159,9 @@ extension Validation.View {
         }
         for name in there.keys.sorted() where desired.spec.refuses(addon: name) {
             problems.add(Address(.addon, name), "the add-on is installed, and the spec does not want it", update)
+        }
+        for (id, status) in helmReleases where !status.matchesSpec {
+            problems.add(Address(.release, id), observation.cluster.helmFailure.map { "it can't be read: \($0)" } ?? status.summary, update)
         }
         let isExplained = problems.contains { $0.address == Address(.addon, AddonSpec.dns) }
         if let names = observation.cluster.names, names.status != .ready, !isExplained {

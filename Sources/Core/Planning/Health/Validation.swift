@@ -25,7 +25,9 @@ public enum Validation {
             view.network(), view.machines(), view.logins(), view.services(), view.etcd(), view.files(), view.certificates(), view.api(),
             view.nodes(), view.systemPods(), view.routes(),
         ]
-        if !content.addons.isEmpty || observation.cluster.addons?.isEmpty == false { conditions.append(view.addons()) }
+        if !content.addons.isEmpty || observation.cluster.addons?.isEmpty == false || !view.helmReleases.isEmpty {
+            conditions.append(view.addons())
+        }
         if view.isStopped { conditions = conditions.map(view.stopped) }
         let report = ValidationReport(cluster: state.name, isHealthy: conditions.allSatisfy(\.passed), conditions: conditions)
         // An update can't help once etcd has permanently lost its quorum, so no other remedy works.

@@ -16,6 +16,7 @@ public struct PlanningInput: Sendable {
     public var drain = DrainOverrides()
     /// The zones that just ran out of capacity, by pool.
     public var fullZones: [String: Set<String>] = [:]
+    public var helmTurn = HelmTurn.never
     /// Zones in which a keeper's repair creates no machine.
     var avoidedZones: Set<String> = []
     /// Spare hosts that have just failed their checks.
@@ -44,7 +45,12 @@ public struct PlanningInput: Sendable {
         // From here on, a machine without its own version uses this one.
         state.desired.spec.kubernetesVersion = desired.spec.kubernetesVersion
         self.state = state.followingHosts(of: desired.spec)
-        let facts = PlanningInput.facts(of: observation, state: state, content: content)
+        var facts = PlanningInput.facts(of: observation, state: state, content: content)
+        // A change of someone else's release must not outdate a saved plan.
+        let listed = Set((desired.spec.helmReleases ?? []).filter { $0.helm.managed != false }.map(\.releaseID))
+        let releases = (facts.cluster.helmReleases ?? [:]).filter { $0.value.isManaged || listed.contains($0.key) }
+        facts.cluster.helmReleases = releases.isEmpty ? nil : releases
+        if listed.isEmpty { facts.cluster.helmFailure = nil }
         self.observation = facts
         seen = ObservationIndex(facts)
         self.hasSecrets = hasSecrets

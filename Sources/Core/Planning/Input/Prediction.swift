@@ -80,6 +80,7 @@ public struct Prediction {
         // A later plan may repeat these, which disrupts no machine.
         case .cloud(.ensureNetwork), .cloud(.deleteNetwork), .cloud(.deleteVolume), .cloud(.publishIssuer), .cloud(.withdrawIssuers),
             .machine(.keepRecoveryKit), .cluster(.waitForAPI), .cluster(.applyManifests), .cluster(.applyAddon), .cluster(.removeAddon),
+            .cluster(.deleteKeptObjects), .cluster(.applyRelease), .cluster(.uninstallRelease), .cluster(.disownRelease),
             .cluster(.spreadDNS), .record:
             break
         }

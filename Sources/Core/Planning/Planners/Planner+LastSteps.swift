@@ -3,7 +3,11 @@ public import ClusterModel
 extension Planner {
     /// Adds the steps that nothing else depends on. They come last, so that their failure holds up no other change.
     public static func addingLastSteps(to plan: Plan, _ input: PlanningInput) -> Plan {
-        refreshingNetwork(after: spreadingDNS(after: plan, input), input)
+        var plan = plan
+        let releases = HelmSteps(input).steps(following: &plan)
+        plan = refreshingNetwork(after: spreadingDNS(after: plan, input), input)
+        plan.steps += releases
+        return plan
     }
 
     /// Lets an update rewrite the outdated parts of a network that otherwise matches the spec.

@@ -26,6 +26,12 @@ extension ClusterSpec {
             "manifests", listOf: \.manifests, blank: ManifestSpec(name: ""), ManifestSpec.fields, name: \.name,
             summary: { $0.summary }, example: "{name: shop, files: [shop.yaml]}", without: nil),
         SpecField(
+            "helmReleases", listOf: \.helmReleases, blank: ManifestSpec(name: ""), ManifestSpec.releaseFields, name: \.name,
+            summary: { $0.summary }, example: "{name: shop, chart: charts/shop}", without: nil),
+        SpecField(
+            "allowDataLoss", \.allowDataLoss, .lines,
+            "An object of manifests or helmReleases whose data a plan may delete or overwrite, as the plan names it."),
+        SpecField(
             "registries", listOf: \.registries, blank: RegistrySpec(name: ""), RegistrySpec.fields, name: \.name,
             summary: { "\(TerminalText.counted($0.mirrors.count, "mirror"))" },
             example: "{name: docker.io, mirrors: [https://mirror.example.com]}",
@@ -50,6 +56,8 @@ extension FieldPath {
     static let kubernetesVersion = spec.field("kubernetesVersion")
     static let addons = spec.field("addons")
     static let manifests = spec.field("manifests")
+    static let helmReleases = spec.field("helmReleases")
+    static let allowDataLoss = spec.field("allowDataLoss")
     static let registries = spec.field("registries")
     static let images = spec.field("images")
     static let podSecurity = spec.field("podSecurity")

@@ -23,7 +23,8 @@ enum SecretExcerpts {
     }
 
     private static func mayHaveSecretManifests(_ text: String) -> Bool {
-        text.contains("manifests") && ["values:", "values\"", "kind: Secret", "\"Secret\""].contains { text.contains($0) }
+        (text.contains("manifests") || text.contains("helmReleases"))
+            && ["values:", "values\"", "kind: Secret", "\"Secret\""].contains { text.contains($0) }
     }
 
     /// Searches the bytes, because a regular expression takes seconds on the largest specs. The typos `secrets` and `yes` count too.

@@ -35,7 +35,7 @@ public enum SpecDecoder {
     /// Returns the exact text of a `files[].source` or a values file in the file with the index `input`.
     public typealias SourceReader = (_ path: String, _ input: Int) throws -> String
 
-    /// Returns the chart of an entry of `manifests` in the file with the index `input`.
+    /// Returns the chart of an entry in the file with the index `input`.
     public typealias ChartReader = (_ entry: ManifestSpec, _ input: Int) throws -> ChartSource
 
     /// Returns the address of a host that is listed by name.
@@ -90,6 +90,7 @@ public enum SpecDecoder {
             return .failure(SpecDiagnostics(shown(reader.findings.map(locator.diagnostic))))
         }
         reader.fillManifests(&draft.cluster.spec, read: files, charts: charts, sources: values)
+        reader.fillHelmReleases(&draft.cluster.spec, charts: charts, sources: values)
         reader.fillFiles(&draft.cluster.spec, read: sources)
         if let assetsSource, !draft.given.contains(.assetsSource) { draft.cluster.spec.assets.source = assetsSource }
         let assembly = SpecAssembly(

@@ -5,9 +5,12 @@ public import ClusterModel
 public struct ChartSource: Sendable {
     /// The digest of a local chart. Empty for a remote one, which is fetched only to render it.
     var digest: String
-    var render: @Sendable (RenderRequest) async throws -> ManifestRenderer.Output
+    var render: Renderer
 
-    public init(digest: String, render: @escaping @Sendable (RenderRequest) async throws -> ManifestRenderer.Output) {
+    /// - Parameter isRelease: whether Helm will install the chart, so that its files are needed instead of its objects.
+    public typealias Renderer = @Sendable (RenderRequest, _ isRelease: Bool) async throws -> ManifestRenderer.Output
+
+    public init(digest: String, render: @escaping Renderer) {
         self.digest = digest
         self.render = render
     }
@@ -16,14 +19,14 @@ public struct ChartSource: Sendable {
 extension SpecReader {
     /// Reads a chart's values, and its files if it is local. It is rendered later, when the Kubernetes release is known.
     mutating func chartInput(
-        of manifest: ManifestSpec, at path: FieldPath, charts: SpecDecoder.ChartReader, sources: SpecDecoder.SourceReader
+        of manifest: ManifestSpec, at path: FieldPath, isRelease: Bool, charts: SpecDecoder.ChartReader, sources: SpecDecoder.SourceReader
     ) -> ManifestInput? {
         let merged = values(of: manifest, at: path, sources: sources)
         // The rules report a reference that can't be used.
         guard ChartReference.problem(manifest.settings) == nil else { return nil }
         do {
             let chart = try charts(manifest, file(of: path.field("chart")))
-            let renderer = ManifestRenderer(of: manifest.name, produce: chart.render)
+            let renderer = ManifestRenderer(of: manifest.name) { try await chart.render($0, isRelease) }
             return ManifestInput(source: Secret(chart.digest), values: merged) { try await renderer.render($0) }
         } catch {
             report(error, reading: manifest.settings.chart ?? "", at: path.field("chart"))

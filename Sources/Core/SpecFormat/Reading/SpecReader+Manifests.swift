@@ -21,13 +21,10 @@ extension SpecReader {
             var manifest = written
             (manifest.files, manifest.values, manifest.valuesFiles) = (nil, nil, nil)
             if written.isStored {
-                refuse(
-                    ["files", "content", "values", "valuesFiles"], in: path, "storedVersion stands for objects that are already rendered",
-                    "change the spec that the entry came from; or leave storedVersion out, and give all values or objects"
-                )
+                refuseInput(besidesVersionOf: path)
             } else if written.settings.chart != nil {
                 refuse(["files", "content"], in: path, "the entry also has a chart", "give the chart an entry of its own")
-                manifest.input = chartInput(of: written, at: path, charts: charts, sources: sources)
+                manifest.input = chartInput(of: written, at: path, isRelease: false, charts: charts, sources: sources)
                 manifest.storedVersion = ManifestSpec.pendingVersion
             } else {
                 refuse(Self.chartFields, in: path, "only an entry with a chart can have this field", "name the chart in 'chart'")
@@ -42,8 +39,30 @@ extension SpecReader {
         }
     }
 
+    /// Reads the chart and the values of each Helm release.
+    mutating func fillHelmReleases(_ spec: inout ClusterSpec, charts: SpecDecoder.ChartReader, sources: SpecDecoder.SourceReader) {
+        for (index, written) in (spec.helmReleases ?? []).enumerated() {
+            let path = FieldPath.helmReleases.index(index)
+            var release = written
+            (release.values, release.valuesFiles) = (nil, nil)
+            if written.isStored {
+                refuseInput(besidesVersionOf: path)
+            } else if written.settings.chart != nil {
+                release.input = chartInput(of: written, at: path, isRelease: true, charts: charts, sources: sources)
+                release.storedVersion = ManifestSpec.pendingVersion
+            }
+            spec.helmReleases?[index] = release
+        }
+    }
+
+    private mutating func refuseInput(besidesVersionOf entry: FieldPath) {
+        refuse(
+            ["files", "content", "values", "valuesFiles"], in: entry, "storedVersion stands for objects that are already rendered",
+            "change the spec that the entry came from; or leave storedVersion out, and give all values or objects")
+    }
+
     private static let chartFields = [
-        "repository", "version", "sha256", "release", "values", "valuesFiles", "certificatesRevision", "secretsRevision",
+        "repository", "version", "sha256", "release", "values", "valuesFiles", "certificatesRevision", "secretsRevision", "crds",
     ]
 
     private mutating func refuse(_ fields: [String], in entry: FieldPath, _ message: String, _ suggestion: Advice) {

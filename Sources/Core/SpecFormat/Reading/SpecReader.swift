@@ -60,9 +60,7 @@ struct SpecReader {
 
     private mutating func wrongType(_ entry: Entry, expected: String, suggestion: Advice? = nil) {
         // A chart's values may hold passwords.
-        if entry.path.lastField == "values", entry.path.components.contains(.field("manifests")), entry.node.scalar != nil,
-            !Self.isNull(entry.node)
-        {
+        if entry.path.lastField == "values", entry.node.scalar != nil, !Self.isNull(entry.node) {
             report(
                 entry.path, "expected \(expected), found text",
                 suggestion: "write the values as YAML, without quotes or a '|' after 'values:'")

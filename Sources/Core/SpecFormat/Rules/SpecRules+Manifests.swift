@@ -22,6 +22,9 @@ extension SpecRules {
                 error(path.field("name"), "the manifests \(TerminalText.quoted(manifest.name)) are named twice", "name each once")
             }
             checkStorageFields(of: manifest, at: path)
+            if manifest.settings.crds == .create {
+                error(path.field("crds"), "the CRDs of a rendered chart are either updated or skipped", "list the chart in helmReleases")
+            }
             size += manifest.content.utf8.count
             let place = isWritten(path.field("files")) ? path.field("files") : path.field("content")
             if manifest.isStored {
@@ -41,6 +44,32 @@ extension SpecRules {
             error(
                 .manifests, "the objects have \(size >> 10) KiB in total; a cluster's state holds at most \(Self.manifestBytes >> 10)",
                 "install the large ones with kubectl apply")
+        }
+    }
+
+    mutating func checkHelmReleases() {
+        var names = Set((spec.manifests ?? []).map(\.name))
+        var owners: [String: String] = [:]
+        for (index, release) in (spec.helmReleases ?? []).enumerated() {
+            let path = FieldPath.helmReleases.index(index)
+            if let problem = SpecName.problem(release.name, what: "a name for a Helm release", maximum: 53) {
+                error(path.field("name"), problem)
+            } else if !names.insert(release.name).inserted {
+                error(path.field("name"), "another entry of helmReleases or manifests has this name", "keep only one, or rename one")
+            } else if let other = owners.updateValue(release.name, forKey: release.releaseID) {
+                error(path, "the entry \(other) has the same release and namespace", "keep only one of them")
+            }
+            if release.settings.chart == nil { error(path, "the entry has no chart", "for example, chart: charts/shop") }
+            if release.helm.timeout == Seconds(0) {
+                error(path.field("timeout"), "Helm needs some time", "to skip waiting, write wait: false")
+            }
+            checkStorageFields(of: release, at: path)
+        }
+    }
+
+    mutating func checkAllowedLosses() {
+        for (index, title) in (spec.allowDataLoss ?? []).enumerated() where title.firstMatch(of: /^[A-Z][A-Za-z0-9]* \S/) == nil {
+            error(FieldPath.allowDataLoss.index(index), "this doesn't name an object", "write it as the plan does, such as Secret shop/db")
         }
     }
 

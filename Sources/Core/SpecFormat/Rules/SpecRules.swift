@@ -39,6 +39,8 @@ struct SpecRules {
         checkNetwork()
         checkAddons()
         checkManifests()
+        checkHelmReleases()
+        checkAllowedLosses()
         checkRegistries()
         checkImages()
         checkProxy()

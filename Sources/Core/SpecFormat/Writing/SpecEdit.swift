@@ -176,7 +176,7 @@ public enum SpecEdit {
                         : "the list has \(Suggestion.choice(known)); \(place.hasSuffix("pools") ? "\(slipway: "create pool NAME POOL") adds one" : "\(slipway: "edit cluster NAME") adds and removes")"
                 )
             }
-            if rest.isEmpty, SpecReader.isNull(value), ["spec.addons", "spec.manifests"].contains(place) {
+            if rest.isEmpty, SpecReader.isNull(value), ["spec.addons", "spec.manifests", "spec.helmReleases"].contains(place) {
                 sequence.remove(at: index)
                 return .sequence(sequence)
             }

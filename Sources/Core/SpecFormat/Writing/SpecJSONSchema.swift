@@ -8,7 +8,7 @@ public enum SpecJSONSchema {
     /// The schema of a spec as stored in a state, for any provider.
     static var stored: JSONValue {
         let fields = ClusterSpec.fields.map(\.outline).map { field in
-            if field.key == "manifests" {
+            if ["manifests", "helmReleases"].contains(field.key) {
                 let kept = field.fields.filter { !["values", "valuesFiles"].contains($0.key) }
                 return FieldOutline(key: field.key, schema: SchemaBuilder.list(of: SchemaBuilder.mapping(kept)))
             }

@@ -53,6 +53,7 @@ extension KubernetesClient {
                     }
                 } catch KubernetesAPIError.refused(let failure) where failure.isInvalidObject {
                     (forecast.refusal, forecast.needsRecreation) = (failure.summary, failure.isImmutableFieldError)
+                    forecast.dependsOnOthers = !failure.isCertain
                     break
                 }
             }

@@ -19,6 +19,14 @@ extension KubernetesClient {
         }
     }
 
+    public func metadata(at path: String) async throws -> [JSONValue] {
+        try await reporting("reading \(path)") {
+            var request = try APIRequest(target: path)
+            request.accepts = NamedObject.type
+            return try await versionedList(request) { (item: JSONValue) in item["metadata"] ?? [:] }.items
+        }
+    }
+
     /// Returns nil if the API doesn't serve the kind.
     private func plural(of kind: ObjectKind) async throws -> String? {
         if let known = Self.plurals[kind.apiVersion]?[kind.kind] { return known }

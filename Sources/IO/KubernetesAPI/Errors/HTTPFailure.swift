@@ -30,6 +30,12 @@ extension HTTPFailure {
     /// Whether the object or the change to it failed validation.
     var isInvalidObject: Bool { status == 422 || hasUnknownField }
 
+    /// Whether the object is rejected whatever happens before it. A port may be freed, and a webhook may look at other objects.
+    var isCertain: Bool {
+        if message.contains("already allocated") || message.contains("denied") { return false }
+        return isInvalidObject || status == 400 && message.contains("cannot be handled as a")
+    }
+
     /// Whether an applied object has a field that its kind lacks, which the API reports as a 500.
     private var hasUnknownField: Bool { status == 500 && message.contains("failed to create typed patch object") }
 

@@ -24,11 +24,8 @@ extension Addon {
 
     /// Returns the complete objects of a stored entry.
     func objects(of stored: ManifestSpec, _ input: AddonInput) throws -> [JSONValue] {
-        guard let schemas = stored.objects?.schemas else { throw stored.missingObjects }
-        return try outline(input).map { object in
-            guard object.isDefinition, let text = schemas[object["metadata"]?["name"]?.text ?? ""] else { return object }
-            return object.setting("versions", of: "spec", to: try JSONDecoder().decode(JSONValue.self, from: Data(text.utf8)))
-        }
+        guard let objects = stored.objects else { throw stored.missingObjects }
+        return try outline(input).map(objects.completing)
     }
 
     /// The mark is on the object itself, because the spec no longer has the entry when its objects are removed.
@@ -39,6 +36,14 @@ extension Addon {
         // A namespace always stays, because it may hold objects from anywhere.
         guard isKept, object["kind"] != "Namespace" else { return object }
         return object.merging(["metadata": ["annotations": [keepAnnotation: "true"]]])
+    }
+}
+
+extension StoredObjects {
+    /// Returns an object of the outline with its schemas, if it is a CRD.
+    package func completing(_ object: JSONValue) throws -> JSONValue {
+        guard object.isDefinition, let text = schemas[object["metadata"]?["name"]?.text ?? ""] else { return object }
+        return object.setting("versions", of: "spec", to: try JSONDecoder().decode(JSONValue.self, from: Data(text.utf8)))
     }
 }
 

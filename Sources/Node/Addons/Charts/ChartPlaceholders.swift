@@ -25,7 +25,7 @@ public enum ChartPlaceholders {
     }
 
     /// Returns a rendered object with the API's real address.
-    static func resolving(_ object: JSONValue, apiHost host: String) -> JSONValue {
+    package static func resolving(_ object: JSONValue, apiHost host: String) -> JSONValue {
         object.mappingLeaves { path, leaf in
             guard let text = leaf.text else { return leaf }
             guard object.isBase64(at: path) else { return .string(text.replacing(apiHost, with: host)) }

@@ -15,6 +15,8 @@ public struct DefinedKind: Sendable, Equatable {
         }
     }
 
+    public func defines(_ object: JSONValue) -> Bool { object["kind"]?.text == kind && AddonRecord.Reference(object).group == group }
+
     /// Returns the value of `RenderRequest.apiVersions`. Charts test for either form.
     public static func apiVersions(of kinds: [DefinedKind]) -> [String] {
         var found: Set<String> = []

@@ -1,4 +1,4 @@
-import ClusterModel
+package import ClusterModel
 import Foundation
 
 extension JSONValue {
@@ -20,7 +20,7 @@ extension JSONValue {
     }
 
     /// The scalars, by the paths of `mappingLeaves`.
-    var leaves: [String: JSONValue] {
+    package var leaves: [String: JSONValue] {
         var found: [String: JSONValue] = [:]
         _ = mappingLeaves { path, leaf in
             found[path] = leaf
@@ -44,8 +44,8 @@ extension JSONValue {
         return .object(outer)
     }
 
-    var objectTitle: String { AddonRecord.Reference(self).title }
-    var isDefinition: Bool { self["kind"] == "CustomResourceDefinition" }
+    package var objectTitle: String { AddonRecord.Reference(self).title }
+    package var isDefinition: Bool { self["kind"] == "CustomResourceDefinition" }
 
     /// Returns whether the field at a path of this object holds Base64.
     func isBase64(at path: String) -> Bool { self["kind"] == "Secret" && path.hasPrefix(".data.") || path.hasSuffix(".caBundle") }

@@ -13,6 +13,8 @@ public actor ManifestRenderer {
         let first: String
         let second: String
         let sha256: String?
+        /// The chart of a Helm release, and the text of its `crds` folder.
+        public var release: (chart: StoredObjects.Chart, definitions: String)?
 
         public init(first: String, second: String, sha256: String? = nil) {
             self.first = first
@@ -31,17 +33,28 @@ public actor ManifestRenderer {
         self.produce = produce
     }
 
+    /// Creates a renderer for `objects(in:for:)` alone.
+    package init(of name: String) { self.init(of: name) { _ in Output(first: "", second: "") } }
+
     public func render(_ request: RenderRequest) async throws -> RenderedObjects {
         if let known = results[request] { return known }
         let output = try await produce(request)
         var result = try objects(in: output.first, for: request)
-        result.secondOutline = try output.second == output.first ? result.outline : objects(in: output.second, for: request).outline
+        if let (chart, text) = output.release {
+            let definitions = try objects(in: text, for: request)
+            (result.chart, result.schemas, result.ignoredHooks) = (chart, definitions.schemas, [])
+            result.chart?.definitions = definitions.outline
+            // Helm renders the objects again, with the cluster's facts.
+            result.outline = result.outline.map { $0.isDefinition ? $0 : AddonRecord.Reference($0).object }
+        } else {
+            result.secondOutline = try output.second == output.first ? result.outline : objects(in: output.second, for: request).outline
+        }
         result.sha256 = output.sha256
         results[request] = result
         return result
     }
 
-    private func objects(in text: String, for request: RenderRequest) throws -> RenderedObjects {
+    package func objects(in text: String, for request: RenderRequest) throws -> RenderedObjects {
         var all = RenderedObjects()
         // Directives and aliases across documents parse only with the whole text.
         let parts = try (try? KubernetesText.pieces(text).map { try parsed($0.text) }) ?? [parsed(text)]

@@ -3,13 +3,18 @@ public import ClusterModel
 extension StoredObjects {
     private static let shownFields = 5
 
+    /// The objects that aren't hooks, by identity.
+    package var lastingObjects: [AddonRecord.Reference: JSONValue] {
+        Dictionary(outline.filter { ChartHook($0) == nil }.map { (AddonRecord.Reference($0).identity, $0) }, uniquingKeysWith: { $1 })
+    }
+
     /// Returns what applying the objects does, without the ones that stay the same.
     /// - Parameters:
     ///   - installed: The objects that were applied last, or nil if they are unknown.
     ///   - isNew: Whether none of the entry has been applied yet.
     ///   - isUpgrade: Nil after an interrupted run, which may have been the first.
     public func changes(since installed: StoredObjects?, isNew: Bool, isUpgrade: Bool?) -> [ObjectChange] {
-        let old = Dictionary((installed?.outline ?? []).map { (AddonRecord.Reference($0).identity, $0) }, uniquingKeysWith: { $1 })
+        let old = installed?.lastingObjects ?? [:]
         var changes: [ObjectChange] = []
         for object in outline where ChartHook(object) == nil {
             let reference = AddonRecord.Reference(object)
@@ -19,8 +24,7 @@ extension StoredObjects {
             }
             let hasNewSchema = object.isDefinition && schemas[reference.name] != installed?.schemas[reference.name]
             guard before != object || hasNewSchema else { continue }
-            let (left, right) = (before.leaves, object.leaves)
-            let paths = Set(left.keys).union(right.keys).filter { left[$0] != right[$0] }.sorted()
+            let paths = object.changedPaths(since: before).sorted()
             let fields = (hasNewSchema ? [".spec.versions"] : []) + paths
             let rest = fields.count > Self.shownFields ? " and \(fields.count - Self.shownFields) more" : ""
             let detail = TerminalText.clean(fields.prefix(Self.shownFields).joined(separator: ", ") + rest)

@@ -63,11 +63,12 @@ public struct AddonOwnership: Sendable {
     }
 
     /// Decides what to do with objects that are no longer part of the add-on. Omits namespaces, the volumes and definitions of
-    /// entries that aren't stored, objects that changed owner, and objects that are still wanted by another add-on or under another API
-    /// version.
+    /// entries that aren't stored, objects that changed owner, and objects that are still wanted by another add-on, by a Helm release or
+    /// under another API version.
     public func leftovers(of references: [AddonRecord.Reference]) async throws -> [Leftover] {
         guard !references.isEmpty else { return [] }
-        let wanted = try wanted { _ in true }
+        let releases = (state.desired.spec.helmReleases ?? []).flatMap(Manifests.outline).map(AddonRecord.Reference.init)
+        let wanted = try wanted { _ in true } + releases
         return try await references.concurrentMap { reference -> Leftover? in
             guard let there = try await cluster.get(reference.object), there.addon == name else { return nil }
             for namesake in wanted where reference.mayBeSameObject(of: namesake, there) {
@@ -96,7 +97,7 @@ public struct AddonOwnership: Sendable {
 
 extension JSONValue {
     /// The add-on that an object belongs to.
-    fileprivate var addon: String? { self["metadata"]?["labels"]?[Addon.label]?.text }
+    var addon: String? { self["metadata"]?["labels"]?[Addon.label]?.text }
 
     /// Whether this is a StatefulSet whose volumes are deleted with it.
     fileprivate var deletesClaims: Bool { self["spec"]?["persistentVolumeClaimRetentionPolicy"]?["whenDeleted"] == "Delete" }

@@ -180,7 +180,7 @@ extension ClusterDriver {
 
     /// Creates namespaces that this add-on uses but another one defines. The other add-on can't go first, since its pods may depend on this
     /// one.
-    private func createNamespaces(
+    func createNamespaces(
         for objects: [JSONValue], of name: String, state: ClusterState, cluster: any ClusterAccess, context: StepContext
     ) async throws {
         let used = Set(objects.compactMap { $0["metadata"]?["namespace"]?.text })
@@ -196,7 +196,7 @@ extension ClusterDriver {
     }
 
     /// Creates the namespaces of a stored entry that nothing defines. They belong to no add-on, because several may share one.
-    private func createMissingNamespaces(for objects: [JSONValue], of entry: ManifestSpec, cluster: RetryingAccess) async throws {
+    func createMissingNamespaces(for objects: [JSONValue], of entry: ManifestSpec, cluster: RetryingAccess) async throws {
         let used = Set(objects.compactMap { $0["metadata"]?["namespace"]?.text })
         for name in used.subtracting(AddonOwnership.builtInNamespaces).sorted() {
             let metadata: JSONValue = ["name": .string(name), "annotations": [AddonOwnership.createdForAnnotation: .string(entry.name)]]
@@ -206,7 +206,7 @@ extension ClusterDriver {
     }
 
     /// - Parameter present: The objects that existed before this step.
-    private func apply(
+    func apply(
         _ object: JSONValue, replacing present: Set<AddonRecord.Reference>, state: ClusterState, cluster access: any ClusterAccess,
         context: StepContext
     ) async throws {

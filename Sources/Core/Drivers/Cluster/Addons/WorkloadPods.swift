@@ -2,9 +2,6 @@ import Addons
 import ClusterModel
 
 extension AddonRecord.Reference {
-    /// Whether the object is a pod, or creates pods directly or through a ReplicaSet.
-    var isWorkload: Bool { !isCustom && ["Deployment", "ReplicaSet", "DaemonSet", "StatefulSet", "Job", "Pod"].contains(kind) }
-
     /// Returns whether the pod belongs to this workload. Compares only names, so it works after the workload is deleted.
     fileprivate func owns(_ pod: PodObservation) -> Bool {
         switch kind {

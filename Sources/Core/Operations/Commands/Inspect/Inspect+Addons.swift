@@ -12,24 +12,28 @@ extension Inspect {
         public var images: [String]
     }
 
-    /// Returns every add-on that is available on the cluster's cloud, and any others that Slipway manages in the cluster.
+    /// Returns every add-on that is available on the cluster's cloud, any others that Slipway manages in the cluster, and its Helm releases.
     public func addons(_ name: String) async throws -> [AddonSummary] {
         let state = try await context.recoveredState(of: name)
         let infrastructure = try context.infrastructure(state.place)
         let secrets = try await context.secretsIfCreated(of: state, doing: "listing the add-ons")
         let clients = ClusterClients(infrastructure, secrets: secrets, run: context.run)
-        let (addonRecords, lost) = try await clients.closing {
+        let (addonRecords, lost, revisions) = try await clients.closing {
             let located = state.refreshed(by: try await infrastructure.cloud.observe(state.identity))
             let access = try await clients.api.access(located)
             let addonRecords = AddonRecord.all(in: try await access.get(path: AddonRecord.listPath), cluster: state.identity)
-            return (addonRecords, try await AddonRecord.lostObjects(of: addonRecords, in: access))
+            return (
+                addonRecords, try await AddonRecord.lostObjects(of: addonRecords, in: access),
+                try await access.metadata(at: HelmRevision.listPath)
+            )
         }
         let there = addonRecords.digests
         let wanted = try DesiredContent(desired: state.desired, state: state, secretsVersion: nil).addons
         let spec = state.desired.spec
         let version = state.heldVersion ?? spec.kubernetesVersion
         let known = Addon.all(on: spec.cloud.provider, with: spec.kubernetesVersion).map(\.name)
-        return Set(known + there.keys + wanted.map(\.name)).sorted().map { name in
+        let releases = HelmStatus.all(in: spec, releases: HelmRevision.newest(among: revisions), apiHost: state.network?.apiAddress)
+        let addons: [AddonSummary] = Set(known + there.keys + wanted.map(\.name)).sorted().map { name in
             let images =
                 version.flatMap { Addon.named(name, on: spec.cloud.provider)?.images($0, tags: spec.assets.versions(for: $0).images) } ?? []
             return AddonSummary(
@@ -37,6 +41,7 @@ extension Inspect {
                 status: Self.status(there: there[name], wanted: wanted.first { $0.name == name }?.digest, isWhole: lost[name] == nil),
                 images: images.map { "\($0)" })
         }
+        return addons + releases.map { AddonSummary(name: $0.id, status: $0.status.summary, images: []) }
     }
 
     private static func status(there: String?, wanted: String?, isWhole: Bool) -> String {

@@ -21,6 +21,12 @@ extension PendingChange {
         }
     }
 
+    static func helmReleases(of state: ClusterState, seen: Observation) -> [PendingChange] {
+        HelmStatus.all(in: state.desired.spec, releases: seen.cluster.helmReleases, apiHost: state.network?.apiAddress)
+            .filter { !$0.status.matchesSpec }
+            .map { PendingChange(command: Plan.Intent.update.rawValue, summary: "change the Helm release \($0.id) (\($0.status.summary))") }
+    }
+
     /// Summarizes an update's plan, counting each machine once.
     static func updates(in plan: Plan, state: ClusterState) -> [PendingChange] {
         var pools = state.machines.mapValues(\.design.pool)

@@ -71,7 +71,8 @@ public struct ReadStatus: Sendable {
             var plan = try await planUpdate(inspection)
             // Without the API, the planner assumes that every add-on and node needs work.
             if state.etcd.isInitialised, nodes == nil { plan.steps.removeAll { $0.action.kind == .cluster } }
-            status.pending = PendingChange.updates(in: plan, state: state) + status.pending
+            let releases = nodes == nil ? [] : PendingChange.helmReleases(of: state, seen: seen)
+            status.pending = PendingChange.updates(in: plan, state: state) + releases + status.pending
         } catch let error as SlipwayError {
             status.planningError = error.cause
         }

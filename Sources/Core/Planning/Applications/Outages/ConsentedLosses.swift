@@ -51,7 +51,7 @@ public struct ConsentedLosses {
                 return Loss(subject: claim, explanation: "the volume of claim \(claim) is on the disk of \(nodes)")
             }
         // The plan's steps or limits name these objects, and `apply` checks those separately.
-        case .deleteCustomObjects, .deleteManifestData: []
+        case .deleteCustomObjects, .deleteManifestData, .overwriteManifestData: []
         }
     }
 

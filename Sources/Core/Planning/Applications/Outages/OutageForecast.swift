@@ -254,7 +254,15 @@ extension DrainOverrides {
             case .deleteVolumes: deletesVolumes == true
             case .deleteCustomObjects: deletesCustomObjects == true
             case .deleteManifestData: deletesManifestData == true
+            case .overwriteManifestData: overwritesManifestData == true
             }
         }
+    }
+
+    /// Returns whether these options or the spec allow the loss of an object's data.
+    public func allows(_ consent: Plan.Consent, for title: String, in spec: ClusterSpec) -> Bool {
+        // Deleting a CRD deletes its objects anyway.
+        consents.contains(consent) || consent == .deleteCustomObjects && deletesManifestData == true
+            || spec.allowDataLoss?.contains(title) == true
     }
 }

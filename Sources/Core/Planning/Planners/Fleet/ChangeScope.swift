@@ -78,6 +78,8 @@ public struct DrainOverrides: Codable, Sendable, Equatable {
     public var deletesCustomObjects: Bool?
     /// Whether that also holds for the CRDs and volume claims of stored manifests. Nil means no.
     public var deletesManifestData: Bool?
+    /// Whether generated data in Secrets may be replaced, and fields removed from CRDs. Nil means no.
+    public var overwritesManifestData: Bool?
     /// Delete pods that still can't be evicted when the drain times out.
     public var isForced: Bool?
     /// Move on after a drain without waiting for the evicted pods to run again.

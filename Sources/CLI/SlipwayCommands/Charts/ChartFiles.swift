@@ -6,7 +6,7 @@ import Foundation
 import HostFiles
 import SpecFormat
 
-/// Reads the charts that a spec names in `manifests[].chart`.
+/// Reads the charts that a spec names.
 struct ChartFiles: Sendable {
     /// The spec's folder, at which the paths of local charts start.
     let folder: String
@@ -23,7 +23,7 @@ struct ChartFiles: Sendable {
             hash.update(data: bytes)
         }
         let copy = ChartCopy(manifest, files: files, environment: environment)
-        return ChartSource(digest: isRemote ? "" : hash.finalize().hexadecimal) { try await copy.render($0) }
+        return ChartSource(digest: isRemote ? "" : hash.finalize().hexadecimal) { try await copy.render($0, isRelease: $1) }
     }
 
     /// Returns the chart's files by the paths that `Helm` expects. Helm gets a copy, because it would follow any link out of the folder.
@@ -81,7 +81,7 @@ private actor ChartCopy {
         self.environment = environment
     }
 
-    func render(_ request: RenderRequest) async throws -> ManifestRenderer.Output {
+    func render(_ request: RenderRequest, isRelease: Bool) async throws -> ManifestRenderer.Output {
         let helm = try Helm(for: manifest.name, environment: environment)
         defer { helm.removeFiles() }
         let settings = manifest.settings
@@ -92,8 +92,39 @@ private actor ChartCopy {
             files = [Helm.archive: archive]
         }
         let chart = try helm.write(files ?? [:])
-        let (first, second) = (try await helm.template(chart, request), try await helm.template(chart, request))
         let pulled: [UInt8]? = settings.isPulled ? files?[Helm.archive] : nil
-        return ManifestRenderer.Output(first: first, second: second, sha256: pulled.map { SHA256.hash(data: $0).hexadecimal })
+        let sha256 = pulled.map { SHA256.hash(data: $0).hexadecimal }
+        let options = settings.crds == .skip ? [] : ["--include-crds"]
+        guard !isRelease else { return try await release(chart, request, options: options, sha256: sha256, with: helm) }
+        let first = try await helm.template(chart, request, options: options)
+        return ManifestRenderer.Output(first: first, second: try await helm.template(chart, request, options: options), sha256: sha256)
+    }
+
+    /// Renders a Helm release's chart only to learn its CRDs and the names of its objects, so it may need a cluster.
+    private func release(_ chart: String, _ request: RenderRequest, options: [String], sha256: String?, with helm: Helm) async throws
+        -> ManifestRenderer.Output
+    {
+        var stored = StoredObjects.Chart(files: (files ?? [:]).mapValues { Data($0) })
+        var text: String
+        do {
+            text = try await helm.template(chart, request, options: options)
+        } catch let error as SlipwayError {
+            // This fails too if Helm is missing or the chart is damaged.
+            text = try await helm.definitions(of: chart)
+            if options.isEmpty { text = "" }
+            stored.renderingProblem = error.cause
+        }
+        // The files of `crds` come first, each after a comment with its path.
+        var templates = text.endIndex
+        var rest = text[...]
+        while let mark = rest.range(of: "---\n# Source: ") {
+            rest = rest[mark.upperBound...]
+            guard rest.prefix(while: { $0 != "\n" }).contains("/templates/") else { continue }
+            templates = mark.lowerBound
+            break
+        }
+        var output = ManifestRenderer.Output(first: text, second: text, sha256: sha256)
+        output.release = (stored, String(text[..<templates]))
+        return output
     }
 }

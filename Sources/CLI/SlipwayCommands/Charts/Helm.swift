@@ -15,11 +15,11 @@ struct Helm: Sendable {
     private static let inherited: Set<String> = [
         "PATH", "HTTP_PROXY", "HTTPS_PROXY", "NO_PROXY", "SSL_CERT_FILE", "SSL_CERT_DIR", "HELM_REGISTRY_CONFIG",
     ]
-    private static let installation: Advice = "install Helm 3.16 or later: https://helm.sh/docs/intro/install/"
+    static let installation: Advice = "install Helm 3.17 or later: https://helm.sh/docs/intro/install/"
 
     private let entry: String
-    private let home: String
-    private let variables: [String: String]
+    let home: String
+    let variables: [String: String]
 
     /// Creates the private folder. Call `removeFiles` afterwards.
     /// - Parameter entry: The name of the spec's entry, for errors.
@@ -70,17 +70,14 @@ struct Helm: Sendable {
     }
 
     /// Returns the chart's objects as YAML. The values go through standard input, so that they are in no file or argument.
-    func template(_ chart: String, _ request: RenderRequest) async throws -> String {
+    func template(_ chart: String, _ request: RenderRequest, options: [String]) async throws -> String {
         // A chart's schema can refer to any URL or file, which Helm would fetch to validate the values.
-        var arguments = ["template", request.release, chart, "--include-crds", "--skip-schema-validation", "--values", "-"]
+        var arguments = ["template", request.release, chart, "--skip-schema-validation", "--values", "-"] + options
         arguments += ["--namespace", request.namespace ?? "default", "--kube-version", request.kubernetesVersion]
         arguments += (BuiltInKinds.apiVersions(of: request.kubernetesVersion) + request.apiVersions).map { "--api-versions=\($0)" }
-        let encoder = JSONEncoder()
-        encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]
-        let json = String(decoding: try encoder.encode(request.values), as: UTF8.self)
         do {
-            let yaml = JSONText.values(json)?.first ?? json
-            let bytes = try await output(of: arguments, input: Array(yaml.utf8), doing: "rendering the chart", failure: .invalidSpec)
+            let bytes = try await output(
+                of: arguments, input: Self.yaml(request.values), doing: "rendering the chart", failure: .invalidSpec)
             return String(decoding: bytes, as: UTF8.self)
         } catch var error as SlipwayError {
             error.cause = Self.withoutExcerpts(error.cause.withoutValues(request.values.scalarTexts.subtracting([request.release])))
@@ -88,7 +85,22 @@ struct Helm: Sendable {
         }
     }
 
-    private func output(of arguments: [String], input: [UInt8] = [], doing: String, failure: SlipwayError.Code) async throws -> [UInt8] {
+    /// Returns the files of the `crds` folders, even those of subcharts that the values turn off.
+    func definitions(of chart: String) async throws -> String {
+        let text = String(
+            decoding: try await output(of: ["show", "crds", chart], doing: "reading the chart", failure: .invalidSpec), as: UTF8.self)
+        // Helm 3 puts nothing between the files.
+        return text.replacing("\napiVersion:", with: "\n---\napiVersion:")
+    }
+
+    static func yaml(_ values: JSONValue) throws -> [UInt8] {
+        let encoder = JSONEncoder()
+        encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]
+        let json = String(decoding: try encoder.encode(values), as: UTF8.self)
+        return Array((JSONText.values(json)?.first ?? json).utf8)
+    }
+
+    func output(of arguments: [String], input: [UInt8] = [], doing: String, failure: SlipwayError.Code) async throws -> [UInt8] {
         func refusal(_ code: SlipwayError.Code, _ cause: String, _ hint: Advice?) -> SlipwayError {
             SlipwayError(code, at: Address(.addon, entry), doing: doing, cause: cause, hint: hint)
         }
@@ -112,7 +124,7 @@ struct Helm: Sendable {
     }
 
     /// Helm's YAML parser quotes pieces of the rendered text, which may be pieces of any value.
-    private static func withoutExcerpts(_ message: String) -> String {
+    static func withoutExcerpts(_ message: String) -> String {
         guard let start = message.firstRange(of: "yaml: ")?.upperBound else { return message }
         let rest = String(message[start...]).replacing(/anchor '.*'/, with: "anchor <hidden>").replacing(/`.*`/, with: "<hidden>")
         return String(message[..<start]) + rest.replacing(/map key: .*/, with: "map key")

@@ -1,0 +1,100 @@
+import Addons
+import ClusterModel
+import Planning
+
+extension ClusterDriver {
+    /// - Parameter planned: the release's newest revision during planning.
+    func applyRelease(_ step: Step, planned: Int?, state: ClusterState, context: StepContext) async throws -> StepOutcome {
+        let release = try await HelmRelease(step.address.name, state: state, api: api, program: helm, run: context.run)
+        let (newest, apiHost) = (try await release.history().last, state.network?.apiAddress)
+        guard let entry = release.entry, HelmStatus(of: entry, newest: newest, apiHost: apiHost) != .installed else { return .unchanged }
+        try await takeOver(newest, of: release, planned: planned, context: context)
+        // A pending revision can't be compared, but the plan that began it has shown the same change.
+        let reviewed: Step? = newest?.isPending == true && newest?[.digest] == entry.objectsID ? nil : step
+        var change = try await HelmChange(of: release, overrides: overrides, renderings: renderings)
+        try change.forecast.requireSafe(asReviewedIn: reviewed)
+        let inNamespace: JSONValue = ["metadata": ["namespace": .string(release.namespace)]]
+        try await createNamespaces(for: [inNamespace], of: entry.name, state: state, cluster: release.cluster.access, context: context)
+        try await createMissingNamespaces(for: [inNamespace], of: entry, cluster: release.cluster)
+        for object in change.definitions {
+            let whole = try entry.objects?.completing(object) ?? object
+            try await apply(whole, replacing: [], state: state, cluster: release.cluster.access, context: context)
+        }
+        if !change.definitions.isEmpty {
+            change = try await HelmChange(of: release, overrides: overrides, hasDefinitions: true, renderings: renderings)
+            try change.forecast.requireSafe(asReviewedIn: reviewed)
+        }
+        let revision = (newest?.number ?? 0) + (change.isInstalledAlready ? 0 : 1)
+        let hasAddress = change.chart.values != entry.objects?.inputs.request.values
+        let labels: [HelmRevision.Label: String?] = [
+            .operation: change.operation.label(of: revision), .digest: entry.objectsID,
+            .apiHost: hasAddress ? apiHost.map(HelmStatus.label(forAPIHost:)) : nil,
+            .position: state.desired.spec.helmReleases?.firstIndex(of: entry).map { "\($0)" },
+        ]
+        if change.isInstalledAlready, let newest {
+            try await release.label(newest, labels)
+        } else {
+            try await run(change, on: release, labels: labels, context: context)
+        }
+        let status = HelmStatus(of: entry, newest: try await release.history().last, apiHost: apiHost)
+        guard status == .installed else {
+            throw SlipwayError(
+                .failed, doing: "checking the Helm release", cause: "its status is: \(status.summary)",
+                hint: "\(command: release.command("history"))")
+        }
+        return .changed
+    }
+
+    private func run(_ change: HelmChange, on release: HelmRelease, labels: [HelmRevision.Label: String?], context: StepContext)
+        async throws
+    {
+        for object in change.remains { try await release.cluster.delete(object) }
+        for object in change.remains {
+            try await waitUntilDeleted(object, state: release.state, cluster: release.cluster.access, context: context)
+        }
+        if let base = change.replacedBase { try await release.setStatus("superseded", of: base) }
+        // An upgrade inherits labels, unless they are `null`.
+        let pairs = labels.filter { $0.value != nil || change.operation == .upgrade }.map { "\($0.key.rawValue)=\($0.value ?? "null")" }
+        var options = ["--labels", pairs.sorted().joined(separator: ",")]
+        if release.entry?.helm.wait != false { options.append("--wait") }
+        if change.takesObjects { options.append("--take-ownership") }
+        // The hooks of an installation have run already, and may initialize a database.
+        if change.isMove { options.append("--no-hooks") }
+        try await release.runWatching(change.operation, change.chart, options, hiding: change.hiddenTexts, context: context)
+    }
+
+    func uninstallRelease(_ step: Step, planned: Int, state: ClusterState, context: StepContext) async throws -> StepOutcome {
+        let release = try await HelmRelease(step.address.name, state: state, api: api, program: helm, run: context.run)
+        guard let newest = try await release.history().last, newest.isManaged else { return .unchanged }
+        try await takeOver(newest, of: release, planned: planned, context: context)
+        try await ObjectForecast(uninstalling: release, overrides: overrides).requireSafe(asReviewedIn: step)
+        let values = try await release.content(of: newest).config?.scalarTexts ?? []
+        try await release.label(newest, [.operation: HelmRevision.Operation.uninstall.label(of: newest.number)])
+        try await release.runWatching(.uninstall, nil, ["--wait"], hiding: values, context: context)
+        return .changed
+    }
+
+    func disownRelease(_ step: Step, state: ClusterState, context: StepContext) async throws -> StepOutcome {
+        let release = try await HelmRelease(step.address.name, state: state, api: api, program: helm, run: context.run)
+        // A rollback would bring back the labels of an old revision. The newest goes last, so that a rerun finds the rest.
+        let labeled = try await release.history().filter { $0[.operation] != nil }
+        if let newest = labeled.last, newest.isInterrupted { try await release.setStatus("failed", of: newest) }
+        let none = Dictionary(uniqueKeysWithValues: HelmRevision.Label.allCases.map { ($0, String?.none) })
+        for revision in labeled { try await release.label(revision, none) }
+        return labeled.isEmpty ? .unchanged : .changed
+    }
+
+    /// Makes sure that the release is the one that was reviewed, and that Helm will work on it.
+    private func takeOver(_ newest: HelmRevision?, of release: HelmRelease, planned: Int?, context: StepContext) async throws {
+        if let newest, newest.isPending, !newest.isInterrupted {
+            throw SlipwayError(
+                .refused, doing: "changing the Helm release",
+                cause: "revision \(newest.number) is \(newest.status), and Slipway didn't begin that",
+                hint: "wait until that Helm has finished; if it was killed, go back first: \(command: release.command("rollback"))")
+        }
+        guard newest?.number == planned else { throw SlipwayError(stalePlan: "the release has another revision now") }
+        guard let newest, newest.isPending else { return }
+        context.progress("revision \(newest.number) was interrupted: marking it as failed")
+        try await release.setStatus("failed", of: newest)
+    }
+}

@@ -1,0 +1,216 @@
+import Addons
+package import ClusterModel
+import Foundation
+package import Planning
+
+/// Compares an entry of `helmReleases` with its live release, through Helm's own dry run.
+package struct HelmChange: Sendable {
+    package private(set) var forecast: ObjectForecast
+    let operation: HelmRevision.Operation
+    let chart: (files: [String: Data], values: JSONValue)
+    /// The objects of the chart's `crds` folder that have to be applied first.
+    private(set) var definitions: [JSONValue] = []
+    /// Whether someone else has installed just what the entry says.
+    private(set) var isInstalledAlready = false
+    /// Whether objects exist that Helm doesn't own yet, and whether `manifests` had installed the whole chart.
+    private(set) var takesObjects = false
+    private(set) var isMove = false
+    /// The deployed revision, if Helm has to start from a later one that failed.
+    private(set) var replacedBase: HelmRevision?
+    /// The live objects of a failed installation that have to be deleted before the next one.
+    private(set) var remains: [JSONValue] = []
+    /// The texts that no message may quote.
+    private(set) var hiddenTexts: Set<String>
+
+    private let release: HelmRelease
+    private let stored: StoredObjects
+    private let parser: HelmObjects
+
+    /// - Parameters:
+    ///   - renderings: returns the stored renderings of `manifests`.
+    ///   - followsOtherChanges: whether earlier steps may still provide something that the chart needs.
+    ///   - hasDefinitions: whether `definitions` have just been applied.
+    package init(
+        of release: HelmRelease, overrides: DrainOverrides, followsOtherChanges: Bool = false, hasDefinitions: Bool = false,
+        renderings: () async throws -> [StoredObjects]
+    ) async throws {
+        guard let entry = release.entry, let stored = entry.objects, let files = stored.chart?.files else {
+            throw (release.entry ?? ManifestSpec(name: release.name)).missingObjects
+        }
+        (self.release, self.stored, parser) = (release, stored, HelmObjects(of: release))
+        let values = ChartPlaceholders.resolving(stored.inputs.request.values, apiHost: release.state.network?.apiAddress ?? "")
+        (chart, hiddenTexts) = ((files, values), stored.hiddenTexts.subtracting([release.name, release.namespace]))
+        forecast = ObjectForecast(spec: release.state.desired.spec, overrides: overrides)
+        let history = try await release.history()
+        let newest = history.last.flatMap { $0.isUninstalled ? nil : $0 }
+        operation = newest?.isUnfinishedInstall == false ? .upgrade : .install
+        try await checkDefinitions(policy: hasDefinitions ? .skip : entry.settings.crds ?? .create)
+        let forDefinitions = forecast
+        if let newest, newest.isPending {
+            let reason = newest.isInterrupted ? "its last change was interrupted" : "Slipway won't change it while it is \(newest.status)"
+            forecast.warnings.append("\(release.id) can't be compared yet: \(reason)")
+            return
+        }
+        // Old pods and patches still have the earlier values.
+        for revision in history.filter({ $0.isDeployed || $0 == newest }) {
+            hiddenTexts.formUnion(try await release.content(of: revision).config?.scalarTexts ?? [])
+        }
+        hiddenTexts.subtract(stored.outline.flatMap(\.identifyingTexts))
+        guard let (new, again) = try await render(followsOtherChanges: followsOtherChanges) else { return }
+        let second = try await parser.objects(of: again)
+        let objects = try await parser.objects(of: new)
+        hiddenTexts.formUnion(objects.secretTexts)
+        guard operation == .upgrade, let newest else {
+            if let newest { try await findRemains(of: try await parser.objects(of: try await release.content(of: newest)), in: objects) }
+            try await compare(objects, second, with: nil, renderings: renderings)
+            return
+        }
+        let (content, old) = try await base(for: objects, newest: newest, deployed: history.last(where: \.isDeployed))
+        try await compare(objects, second, with: old, renderings: renderings)
+        guard !newest.isOwn, newest.isDeployed, content.config ?? [:] == new.config ?? [:], content.chart?.metadata == new.chart?.metadata,
+            objects.differences(from: old).isSubset(of: objects.differences(from: second))
+        else { return }
+        // An upgrade would only run hooks and replace random data.
+        (isInstalledAlready, forecast) = (true, forDefinitions)
+    }
+
+    private mutating func checkDefinitions(policy: ManifestSpec.DefinitionPolicy) async throws {
+        let all = policy == .skip ? [] : stored.chart?.definitions ?? []
+        forecast.objects = []
+        for (object, live) in zip(all, try await all.concurrentMap { [release] in try await release.cluster.get($0) }) {
+            guard live == nil || policy == .update else { continue }
+            definitions.append(object)
+            forecast.objects?.append(ObjectChange(object.objectTitle, live == nil ? .create : .apply))
+            if let live {
+                try await forecast.checkDefinition(live: live, in: release.cluster) { [stored] in try stored.completing(object) }
+            }
+        }
+    }
+
+    /// Returns two dry runs, whose differences are random data.
+    private mutating func render(followsOtherChanges: Bool) async throws -> (HelmRelease.Content, HelmRelease.Content)? {
+        do {
+            let both = try await [1, 2].concurrentMap { [release, operation, chart] _ in try await release.dryRun(operation, chart) }
+            return (both[0], both[1])
+        } catch let failure as HelmFailure {
+            let message = TerminalText.clean(failure.message.withoutValues(hiddenTexts))
+            guard !failure.message.contains("cluster unreachable") else {
+                throw SlipwayError(.unreachable, doing: "running helm", cause: message, hint: "run the same command again")
+            }
+            // The second is how a chart reports that `lookup` has found nothing.
+            let mayLackSomething = ["no matches for kind", "execution error at"].contains { failure.message.contains($0) }
+            if !definitions.isEmpty && stored.chart?.renderingProblem == nil || followsOtherChanges && mayLackSomething {
+                let expected = stored.outline.filter { !$0.isDefinition }.map { ObjectChange($0.objectTitle, .apply) }
+                forecast.objects? += expected
+                let reason = definitions.isEmpty ? "the earlier steps are done; until then: \(message)" : "its CRDs are applied"
+                forecast.warnings.append("\(release.id) can be compared only once \(reason)")
+            } else {
+                forecast.rejection = SlipwayError(
+                    .invalidSpec, doing: "rendering the chart", cause: "helm failed: \(message)", hint: "correct the chart or its values")
+            }
+            return nil
+        }
+    }
+
+    /// Returns the revision that Helm will compare with. That is the deployed one, even if a later one has failed halfway, so a revert
+    /// wouldn't remove what that one added. The failed one serves better if it has all of the deployed one's differences, and more.
+    private mutating func base(for new: StoredObjects, newest: HelmRevision, deployed: HelmRevision?) async throws
+        -> (HelmRelease.Content, StoredObjects)
+    {
+        let content = try await release.content(of: deployed ?? newest)
+        let old = try await parser.objects(of: content)
+        guard let deployed, deployed != newest, newest.isOwn else { return (content, old) }
+        let failed = try await parser.objects(of: try await release.content(of: newest))
+        guard new.differences(from: old).isStrictSubset(of: new.differences(from: failed)) else { return (content, old) }
+        replacedBase = deployed
+        return (content, failed)
+    }
+
+    /// An installation removes nothing from the objects that it finds, so the mistake that failed the last one would stay. Objects that
+    /// lose a field are therefore created anew, unless they may hold data or have served under `manifests`.
+    private mutating func findRemains(of attempt: StoredObjects, in new: StoredObjects) async throws {
+        let wanted = new.lastingObjects
+        let outdated = attempt.outline.filter { old in
+            let reference = AddonRecord.Reference(old)
+            guard let kept = wanted[reference.identity] else { return ChartHook(old) == nil }
+            let mayHoldData = reference.holdsData || reference.isCustom || reference.kind == "Secret"
+            return ChartHook(old) == nil && !mayHoldData && !kept.removedPaths(since: old).isEmpty
+        }
+        let own = try await outdated.concurrentMap { [release] in try await release.cluster.get($0) }.compactMap(\.self)
+            .filter { $0.helmRelease == release.id && $0.addon == nil }
+        try await forecast.addDeletions(of: own, from: release, isUninstall: false, keepsVolumes: new.hasVolumes)
+        let titles = Set(forecast.deletes.map(\.title))
+        remains = own.filter { titles.contains($0.objectTitle) }
+    }
+
+    private mutating func compare(
+        _ new: StoredObjects, _ second: StoredObjects, with old: StoredObjects?, renderings: () async throws -> [StoredObjects]
+    ) async throws {
+        let before = old?.lastingObjects ?? [:]
+        func earlier(_ object: JSONValue) -> JSONValue? { before[AddonRecord.Reference(object).identity] }
+        let applied = new.outline.filter { ChartHook($0)?.isFor(upgrade: operation == .upgrade) != false }
+        let touched = applied.filter { object in
+            let name = object["metadata"]?["name"]?.text ?? ""
+            if object["kind"] == "Secret" || object.isDefinition && new.schemas[name] != old?.schemas[name] { return true }
+            return ChartHook(object) == nil && object != earlier(object)
+        }
+        let deleted = Set(remains.map(\.objectTitle))
+        let lives = try await touched.concurrentMap { [release] in
+            deleted.contains($0.objectTitle) ? nil : try await release.cluster.get($0)
+        }
+        let existing = zip(touched, lives).compactMap { object, live in ChartHook(object) == nil && earlier(object) == nil ? live : nil }
+        let handover = try await HelmHandover(of: existing, to: release, as: new, renderings: renderings)
+        (takesObjects, isMove, forecast.rejection) = (handover.takesObjects, handover.isMove && old == nil, handover.refusal)
+        let missing = Set(zip(touched, lives).filter { $0.1 == nil }.map(\.0.objectTitle))
+        var changes = new.changes(since: old ?? handover.rendering, isNew: false, isUpgrade: operation == .upgrade)
+        for index in changes.indices where changes[index].change == .apply && missing.contains(changes[index].title) {
+            changes[index].change = .create
+        }
+        let fresh = touched.filter { $0["kind"] == "Secret" && missing.contains($0.objectTitle) && earlier($0) == nil }
+        if operation == .install {
+            let generated = fresh.filter { $0.irreplaceableData != second.counterpart(of: $0)?.irreplaceableData }
+            try await forecast.warnOfOldVolumes(among: applied, with: generated, in: release.cluster)
+        }
+        forecast.objects? += changes.filter { !handover.isMove || old != nil || $0.change != .hook }
+        if isMove { forecast.warnings.append("\(release.id) takes over the objects of manifests, and runs no hooks for that") }
+        for (object, live) in zip(touched, lives) where !isMove || ChartHook(object) == nil {
+            if object["kind"] == "Secret" { compareSecret(object, second: second, live: live, earlier: earlier(object)) }
+            guard object.isDefinition, let live else { continue }
+            try await forecast.checkDefinition(live: live, in: release.cluster) { try new.completing(object) }
+        }
+        let wanted = new.lastingObjects
+        let gone = (old?.outline ?? []).filter { ChartHook($0) == nil && wanted[AddonRecord.Reference($0).identity] == nil }
+        try await forecast.addDeletions(of: gone, from: release, isUninstall: false, keepsVolumes: new.hasVolumes)
+        guard forecast.rejection == nil else { return }
+        let patches = zip(touched, lives).map { ($0, $1 == nil ? nil : $0.mergePatch(since: earlier($0) ?? [:])) }
+        try await findRejections(among: patches, kinds: DefinedKind.all(in: definitions + touched))
+    }
+
+    private mutating func compareSecret(_ secret: JSONValue, second: StoredObjects, live: JSONValue?, earlier: JSONValue?) {
+        let current = (live ?? earlier)?["data"]?.members ?? [:]
+        let again = second.counterpart(of: secret)
+        let replaced = current.filter { key, value in
+            // Helm leaves the keys alone that it has never set.
+            value != "" && value != secret["data"]?[key] && (secret["data"]?[key] ?? earlier?["data"]?[key]) != nil
+        }
+        // Nothing depends on the passwords of an installation that has failed and has no volumes.
+        let isUnused = operation == .install && live?.helmRelease == release.id && live?.addon == nil && !second.hasVolumes
+        let irreplaceable = isUnused ? [:] : (live ?? earlier)?.irreplaceableData ?? [:]
+        let generated = replaced.filter { irreplaceable[$0.key] != nil && secret["data"]?[$0.key] != again?["data"]?[$0.key] }
+        forecast.replaceData(
+            of: secret.objectTitle, in: replaced.keys.map { ".data.\($0)" }, generated: generated.keys.map { ".data.\($0)" })
+    }
+
+    /// Helm's dry run doesn't send the objects to the API.
+    /// - Parameter kinds: the kinds whose definitions change first, so that the API can't judge their objects yet.
+    private mutating func findRejections(among changes: [(object: JSONValue, patch: JSONValue?)], kinds: [DefinedKind]) async throws {
+        let checked = changes.filter { change in
+            ChartHook(change.object) == nil && !change.object.isDefinition && !kinds.contains { $0.defines(change.object) }
+        }
+        let reasons = try await checked.concurrentMap { [release] object, patch in
+            try await release.cluster.access.rejection(of: object, patch: patch).map { "\(object.objectTitle): \($0)" }
+        }.compactMap(\.self)
+        guard !reasons.isEmpty else { return }
+        forecast.rejection = SlipwayError(rejecting: reasons.map { $0.withoutValues(hiddenTexts) })
+    }
+}
