@@ -51,6 +51,22 @@ import Testing
         #expect(data(changed) == ["hash": "me:$2a$10$new0first"] && changed.warnings.isEmpty)
     }
 
+    @Test(arguments: [false, true]) func aHexadecimalKeyIsDoubtedUnlessTheChartLooksItUp(usesLookup: Bool) throws {
+        var gaps = StoredObjects.Gaps()
+        gaps.usesLookup = usesLookup
+        func rendering(_ digit: Character, after previous: StoredObjects?) throws -> StoredObjects {
+            func secret(_ digit: Character) -> JSONValue {
+                ["kind": "Secret", "metadata": ["name": "a"], "data": ["key": .string(String(repeating: digit, count: 64).base64Encoded)]]
+            }
+            var rendered = RenderedObjects()
+            (rendered.outline, rendered.secondOutline, rendered.gaps) = ([secret(digit)], [secret("f")], gaps)
+            let inputs = StoredObjects.Inputs(name: "hub", settings: .init(), source: "\(digit)", request: RenderRequest(namespace: nil))
+            return try GeneratedData(rendered, from: inputs, after: previous, certificateNames: { _ in nil }).objects()
+        }
+        let new = try rendering("2", after: try rendering("1", after: nil))
+        #expect(data(new)["key"]?.first == "1" && new.warnings.isEmpty == usesLookup)
+    }
+
     @Test func aHashBesidePasswordsIsKeptWithAWarning() throws {
         let fields = ["hash": "me:$2a$10$@", "cookie": "^"]
         let old = try stored(fields, seed: "old", values: ["pass": "one"])

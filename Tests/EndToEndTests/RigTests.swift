@@ -11,12 +11,24 @@ struct RigTests {
         "type-too-small", "suggested-count", "members-in-two-pools", "strict-spread", "rerun-keeps-the-quorum",
         "pod-fits-only-during-the-surge", "compressed-lists", "single-replica", "image-is-gone",
     ]
+    private static let chartStories = [
+        "same-as-helm", "adopt-and-let-go", "killed-helm", "broken-release", "release-loses-nothing", "move-from-manifests",
+        "manifests-use-a-release", "failed-install-without-data", "rendered-keeps-passwords", "rendered-keeps-fields",
+        "rejection-fails-the-plan",
+    ]
 
     @Test("rolls keep applications available, or say beforehand that they won't")
     func rollsMatchTheirPreviews() async throws {
+        try await run(TestDepth.isLong ? ["--lanes", "2", "stories"] + (1...300).map(String.init) : ["--speed", "4"] + Self.dailyStories)
+    }
+
+    @Test("charts give the same objects as with Helm alone, and lose no data")
+    func helmChartIsInstalledAsByHelm() async throws {
+        try await run(["--speed", "4"] + Self.chartStories)
+    }
+
+    private func run(_ trials: [String]) async throws {
         try await withHarness { harness in
-            let trials =
-                TestDepth.isLong ? ["--lanes", "2", "stories"] + (1...300).map(String.init) : ["--speed", "4"] + Self.dailyStories
             let places = ["--program", "\(harness.binary)-simulated", "--mirror", Setup.mirror, "--logs", harness.artifacts]
             let result = try await harness.run(
                 "\(Manual.root.path)/Tests/Rig/run", places + trials, limit: .seconds(TestDepth.isLong ? 10_800 : 900))

@@ -279,8 +279,9 @@ import Testing
         "the message says what would be lost, and the user has to opt in": [
             "unless you pass --delete-custom-objects: ", "unless you pass --delete-volumes: ", "too; --replace drops other tags",
             #"flag: "--delete-unmanaged-pods""#, "risk with --break-clients",
-            "or allow its loss: --delete-volumes", "unless you pass --delete-manifest-data: ",
+            "or allow its loss: --delete-volumes",
         ],
+        "it is an option for Helm, and no advice": [#"? "--replace" :"#],
         "it describes a flag that the user has passed": [
             #"= "--delete-"#, #"case .forceDrain: "delete"#, #"Data: "delete the data"#, #"Pods: "delete pods"#,
             #"Volumes: "delete persistent"#,

@@ -77,6 +77,8 @@ public struct AddonRecord: Sendable, Equatable {
     public var objects: [Reference]
     /// The machines that were down when the images were copied.
     public var machinesWithoutImages: [String] = []
+    /// Whether this is the add-on's second record, which lists the objects that left it and were kept. It outlasts the add-on.
+    public private(set) var isOfKeptObjects = false
 
     public struct Reference: Sendable, Hashable {
         public var apiVersion: String
@@ -143,26 +145,35 @@ public struct AddonRecord: Sendable, Equatable {
         self.objects = objects
     }
 
-    /// Returns nil if the ConfigMap isn't an add-on record of this cluster.
-    public init?(_ object: JSONValue, cluster: ClusterIdentity) {
-        guard let name = object["metadata"]?["labels"]?[Addon.label]?.text, object["metadata"]?["name"]?.text == Self.objectName(name),
+    public init(name: String, kept: [Reference]) {
+        self.init(name: name, digest: "", objects: kept)
+        isOfKeptObjects = true
+    }
+
+    /// Returns nil if the ConfigMap isn't such a record of this cluster.
+    public init?(_ object: JSONValue, cluster: ClusterIdentity, kept: Bool = false) {
+        guard let name = object["metadata"]?["labels"]?[Addon.label]?.text,
+            object["metadata"]?["name"]?.text == Self.objectName(name, kept: kept),
             let data = object["data"], data["clusterUID"]?.text == cluster.uid
         else { return nil }
         self.init(
             name: name, digest: data["digest"]?.text ?? "", wasInstalled: data["firstInstallation"] == nil,
             objects: (data["objects"]?.text ?? "").split(separator: "\n").compactMap { Reference(text: $0) })
         machinesWithoutImages = (data["machinesWithoutImages"]?.text ?? "").split(separator: " ").map(String.init)
+        isOfKeptObjects = kept
     }
 
     /// Returns the records in a response from `listPath`.
-    public static func all(in list: JSONValue?, cluster: ClusterIdentity) -> [AddonRecord] {
-        (list?["items"]?.elements ?? []).compactMap { AddonRecord($0, cluster: cluster) }
+    public static func all(in list: JSONValue?, cluster: ClusterIdentity, kept: Bool = false) -> [AddonRecord] {
+        (list?["items"]?.elements ?? []).compactMap { AddonRecord($0, cluster: cluster, kept: kept) }
     }
 
-    private static func objectName(_ addon: String) -> String { "slipway-addon-\(addon)" }
+    private static func objectName(_ addon: String, kept: Bool) -> String { "slipway-\(kept ? "kept" : "addon")-\(addon)" }
 
     /// Returns the API path of one add-on's record.
-    public static func path(of addon: String) -> String { "/api/v1/namespaces/\(namespace)/configmaps/\(objectName(addon))" }
+    public static func path(of addon: String, kept: Bool = false) -> String {
+        "/api/v1/namespaces/\(namespace)/configmaps/\(objectName(addon, kept: kept))"
+    }
 
     public func object(cluster: ClusterIdentity) -> JSONValue {
         var data: [String: JSONValue] = [
@@ -173,7 +184,7 @@ public struct AddonRecord: Sendable, Equatable {
         return [
             "apiVersion": "v1", "kind": "ConfigMap",
             "metadata": [
-                "name": .string(Self.objectName(name)), "namespace": .string(Self.namespace),
+                "name": .string(Self.objectName(name, kept: isOfKeptObjects)), "namespace": .string(Self.namespace),
                 "labels": ["app.kubernetes.io/managed-by": "slipway", Addon.label: .string(name)],
             ],
             "data": .object(data),

@@ -30,17 +30,19 @@ public struct ChartHook: Sendable {
     /// Returns whether the hook runs on an upgrade or, if `upgrade` is false, on the first installation.
     public func isFor(upgrade: Bool) -> Bool { events.contains { $0.hasSuffix(upgrade ? "-upgrade" : "-install") } }
 
+    private var name: String { object["metadata"]?["name"]?.text ?? "" }
+
     /// Whether it is deleted once it has succeeded.
     public var isDeletedOnSuccess: Bool { policies.contains("hook-succeeded") }
 
     /// Whether the hook runs to completion and can be waited for.
     public var runsToCompletion: Bool { ["Job", "Pod"].contains(object["kind"]?.text) }
 
-    /// Returns the hooks for a phase, in execution order.
+    /// Returns the hooks for a phase, in Helm's order: by weight, and then by name.
     public static func all(in objects: [JSONValue], _ moment: Moment, upgrade: Bool) -> [ChartHook] {
         let event = "\(moment.rawValue)-\(upgrade ? "upgrade" : "install")"
         return objects.compactMap(ChartHook.init).filter { $0.events.contains(event) }.enumerated().sorted { left, right in
-            (left.element.weight, left.offset) < (right.element.weight, right.offset)
+            (left.element.weight, left.element.name, left.offset) < (right.element.weight, right.element.name, right.offset)
         }.map(\.element)
     }
 }

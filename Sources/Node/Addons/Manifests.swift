@@ -100,10 +100,10 @@ public enum Manifests {
         return owners
     }
 
-    /// Returns the built-in add-ons whose workloads the spec's own manifests replace.
+    /// Returns the built-in add-ons whose workloads the spec's own manifests or Helm releases replace.
     public static func replacedAddons(in spec: ClusterSpec) -> Set<String> {
         let owners = possibleOwners(in: spec)
-        let brought = (spec.manifests ?? []).flatMap { outline(of: $0) }
+        let brought = spec.entries.flatMap { outline(of: $0) }
         return Set(
             brought.filter { ["Deployment", "DaemonSet"].contains($0["kind"]?.text) }.compactMap {
                 owners[AddonRecord.Reference($0).identity]
@@ -150,13 +150,24 @@ public enum Manifests {
         for manifest in manifests where !manifest.isStored {
             for object in outline(of: manifest) { owners[AddonRecord.Reference(object).identity] = manifest.name }
         }
+        var definitions: [JSONValue: String] = [:]
         for manifest in manifests {
             guard let objects = manifest.objects?.outline else { continue }
             var problems = objects.isEmpty ? [Problem(message: "there are no objects", suggestion: "check the chart's values")] : []
             for (index, object) in objects.enumerated() {
-                if let problem = problem(object, number: index + 1, of: manifest.name, owners: &owners, isStored: true) {
-                    problems.append(problem)
+                // Two entries of one chart share its CRDs.
+                if object.isDefinition, let schemas = manifest.objects?.schemas[object["metadata"]?["name"]?.text ?? ""],
+                    definitions.updateValue(schemas, forKey: object) == schemas
+                {
+                    continue
                 }
+                guard var problem = problem(object, number: index + 1, of: manifest.name, owners: &owners, isStored: true) else { continue }
+                if manifest.settings.chart != nil, object.isDefinition {
+                    problem.suggestion = "set crds: skip in one of the entries, or turn the CRDs off in its values"
+                } else if manifest.settings.chart != nil, problem.suggestion == nil {
+                    problem.suggestion = "Helm may accept that: list the chart in helmReleases"
+                }
+                problems.append(problem)
             }
             guard let first = problems.first(where: { !$0.isWarning }) else { continue }
             throw SlipwayError(

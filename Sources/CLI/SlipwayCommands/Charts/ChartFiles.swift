@@ -97,7 +97,13 @@ private actor ChartCopy {
         let options = settings.crds == .skip ? [] : ["--include-crds"]
         guard !isRelease else { return try await release(chart, request, options: options, sha256: sha256, with: helm) }
         let first = try await helm.template(chart, request, options: options)
-        return ManifestRenderer.Output(first: first, second: try await helm.template(chart, request, options: options), sha256: sha256)
+        var output = ManifestRenderer.Output(
+            first: first, second: try await helm.template(chart, request, options: options), sha256: sha256)
+        // Some charts insist on their current passwords in an upgrade.
+        let upgrade = try? await helm.template(chart, request, options: options + ["--is-upgrade"])
+        try Task.checkCancellation()
+        output.upgrade = (upgrade ?? "", StoredObjects.Gaps(inTemplatesOf: files ?? [:], renderedWith: request))
+        return output
     }
 
     /// Renders a Helm release's chart only to learn its CRDs and the names of its objects, so it may need a cluster.

@@ -60,6 +60,8 @@ struct Preview: Sendable {
             let refusal: Advice = "Slipway won't apply it until you avoid those losses, or allow them with \(flags)"
             console.say("This was a preview. " + (flags.isEmpty ? "To apply it, run \(command)" : refusal))
             if detailedExitCode { throw SilentExit.no }
+        } else if result.plan.editedManifests != nil, detailedExitCode {
+            throw SilentExit.no
         } else if result.differsFromSpec {
             try reportPendingWork(in: result.plan.cluster.name)
         }

@@ -36,6 +36,8 @@ public struct RenderedObjects: Sendable {
     public var ignoredHooks: [String] = []
     public var chart: StoredObjects.Chart?
     public var gaps: StoredObjects.Gaps?
+    /// Those of `ignoredHooks` that Helm runs when it uninstalls.
+    public var uninstallHooks: [String] = []
     /// The outline of a second rendering. Whatever differs is generated.
     public var secondOutline: [JSONValue] = []
     /// The digest of the archive that was pulled, if any.

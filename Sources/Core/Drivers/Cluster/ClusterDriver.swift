@@ -77,10 +77,15 @@ public struct ClusterDriver: Driver {
                     step, digest: digest, for: version, resets: resets == true, state: state, cluster: cluster, context: context)
             } catch let error as SlipwayError {
                 let entry = state.desired.spec.manifests?.first { $0.name == step.address.name }
-                throw error.hidingValues(of: entry, token: cloudToken)
+                let earlier = entry?.isStored == true ? try? await renderings() : nil
+                throw error.hidingValues(of: entry, renderings: earlier ?? [], token: cloudToken).pointingToHelm(for: entry)
             }
         case .removeAddon: return try await removeAddon(step, state: try await loadingObjects(state), cluster: cluster, context: context)
-        case .deleteKeptObjects: return .unchanged
+        case .deleteKeptObjects:
+            let ownership = AddonOwnership(
+                name: step.address.name, state: try await loadingObjects(state), access: cluster, run: context.run)
+            try await remove([], named: step.deletes, ownership: ownership, context: context)
+            return .changed
         case .applyRelease(_, let revision, _):
             return try await applyRelease(step, planned: revision, state: try await loadingObjects(state), context: context)
         case .uninstallRelease(let revision):

@@ -5,31 +5,46 @@ import Planning
 
 extension Observer {
     typealias IdleObject = ClusterObservation.IdleObject
+    typealias KeptObject = ClusterObservation.KeptObject
 
-    /// Returns the installed add-ons' digests, missing objects and dependencies, and the machines that lack their images. For a
-    /// validation, also returns their objects that aren't running.
-    func addons(
-        _ access: any ClusterAccess, of state: ClusterState
-    ) async throws -> (
-        digests: [String: String]?, lost: [String: [String]]?, needs: [String: [String]]?, idle: [String: [IdleObject]]?,
-        withoutImages: [String: [String]]?
-    ) {
-        let addonRecords = AddonRecord.all(in: try await access.get(path: AddonRecord.listPath), cluster: state.identity)
+    /// Returns an observation with only the add-ons' fields: their digests, missing and kept objects and dependencies, and the machines
+    /// that lack their images. For a validation, it also has their objects that aren't running.
+    func addons(_ access: any ClusterAccess, of state: ClusterState, api: APIHealth) async throws -> ClusterObservation {
+        let list = try await access.get(path: AddonRecord.listPath)
+        let addonRecords = AddonRecord.all(in: list, cluster: state.identity)
         return try await withChildTasks { tasks in
             let lost = tasks.start {
                 try await AddonRecord.lostObjects(of: addonRecords, in: access).mapValues { $0.map(\.title).sorted() }
             }
-            let idle = workload == .health ? try await idleObjects(of: addonRecords, spec: state.desired.spec, access) : [:]
-            let needs = AddonOrder.needs(of: addonRecords).filter { !$0.value.isEmpty }.mapValues { $0.sorted() }
-            var withoutImages: [String: [String]] = [:]
-            for record in addonRecords where !record.machinesWithoutImages.isEmpty {
-                withoutImages[record.name] = record.machinesWithoutImages
+            var seen = ClusterObservation(api: api, addons: addonRecords.digests.nilIfEmpty)
+            if workload == .health {
+                seen.idleObjects = try await idleObjects(of: addonRecords, spec: state.desired.spec, access).nilIfEmpty
             }
-            return (
-                addonRecords.isEmpty ? nil : addonRecords.digests, try await lost.value.nilIfEmpty, needs.nilIfEmpty, idle.nilIfEmpty,
-                withoutImages.nilIfEmpty
-            )
+            if workload == .dnsPlacement {
+                seen.keptObjects = try await Self.keptObjects(of: AddonRecord.all(in: list, cluster: state.identity, kept: true), access)
+            }
+            seen.addonNeeds = AddonOrder.needs(of: addonRecords).filter { !$0.value.isEmpty }.mapValues { $0.sorted() }.nilIfEmpty
+            let incomplete = addonRecords.filter { !$0.machinesWithoutImages.isEmpty }
+            seen.machinesWithoutImages = Dictionary(incomplete.map { ($0.name, $0.machinesWithoutImages) }) { $1 }.nilIfEmpty
+            seen.lostObjects = try await lost.value.nilIfEmpty
+            return seen
         }
+    }
+
+    /// Plans warn about custom resources, so only those are looked up. A CRD takes long to read.
+    private static func keptObjects(of records: [AddonRecord], _ access: any ClusterAccess) async throws -> [String: [KeptObject]]? {
+        var kept: [String: [KeptObject]] = [:]
+        for record in records {
+            let objects = try await record.objects.concurrentMap { reference -> KeptObject? in
+                guard reference.isCustom else { return KeptObject(title: reference.title, isCustom: false) }
+                let metadata = try? await access.get(reference.object)?["metadata"]
+                guard metadata?["labels"]?[Addon.label]?.text == record.name, metadata?["annotations"]?["meta.helm.sh/release-name"] == nil
+                else { return nil }
+                return KeptObject(title: reference.title, isCustom: metadata?["annotations"]?[Addon.keepAnnotation] == nil)
+            }.compactMap(\.self)
+            if !objects.isEmpty { kept[record.name] = objects }
+        }
+        return kept.nilIfEmpty
     }
 
     /// Returns the installed add-ons that lack this command's cloud token, or nil if there are none.

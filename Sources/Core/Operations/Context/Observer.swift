@@ -124,16 +124,20 @@ package struct Observer: Sendable {
                 }
                 let nodes = tasks.start { try await access.nodes() }
                 let marker = tasks.start { try await access.get(path: ClusterManifests.recordPath) }
-                let addons = tasks.start { try await self.addons(access, of: state) }
+                let addons = tasks.start { try await self.addons(access, of: state, api: health) }
                 let releases = tasks.start { self.workload == .nothing ? [] : try await access.metadata(at: HelmRevision.listPath) }
                 let names = tasks.start { await self.names(cloud, state: state) }
                 let workload = tasks.start { try await self.workload(access) }
-                var seen = ClusterObservation(
-                    api: health, controlPlane: controlPlane, nodes: try await nodes.value,
-                    manifestsDigest: ClusterManifests.digest(in: try await marker.value, cluster: state.identity), names: await names.value,
-                    workload: try await workload.value)
-                (seen.addons, seen.lostObjects, seen.addonNeeds, seen.idleObjects, seen.machinesWithoutImages) = try await addons.value
-                seen.helmReleases = HelmRevision.newest(among: try await releases.value).nilIfEmpty
+                var seen = try await addons.value
+                (seen.controlPlane, seen.nodes, seen.names) = (controlPlane, try await nodes.value, await names.value)
+                seen.manifestsDigest = ClusterManifests.digest(in: try await marker.value, cluster: state.identity)
+                seen.workload = try await workload.value
+                do {
+                    seen.helmReleases = HelmRevision.newest(among: try await releases.value).nilIfEmpty
+                } catch let error as SlipwayError {
+                    // One damaged Secret fails the whole list, and must not block work on machines.
+                    seen.helmFailure = error.cause
+                }
                 if self.workload != .nothing, seen.addons?[AddonSpec.dns] != nil {
                     seen.dnsPlacement = try? await DNSPods(in: access).placement(among: seen.nodes)
                 }

@@ -22,52 +22,78 @@ extension ClusterSession {
         return seen
     }
 
-    /// Adds the expected effects on Kubernetes objects to a plan: which are deleted with their add-ons, which outside changes are
-    /// overwritten, and which can't be changed. Problems that the API can't predict are reported during the run.
+    /// Warns a preview's reader about the objects of `manifests` that were edited outside Slipway, and that the plan leaves as they are.
+    func addingDrift(_ plan: Plan, desired: Cluster, state: ClusterState, seen: Observation) async throws -> Plan {
+        guard isPreview, helmTurn != .never, [.update, .roll].contains(plan.intent), seen.cluster.api.status == .ready else { return plan }
+        let names = Set((desired.spec.manifests ?? []).map(\.name)).subtracting(plan.targets(of: .applyAddon))
+        let installed = (seen.cluster.addons ?? [:]).filter { names.contains($0.key) }
+        guard !installed.isEmpty else { return plan }
+        let located = state.refreshed(by: seen.cloud)
+        let edited = try await Addon.editedObjects(of: installed, state: located.showing(desired), in: try await clusterAccess(located))
+        var plan = plan
+        for (name, objects) in edited.sorted(by: { $0.key < $1.key }) {
+            plan.editedManifests = (plan.editedManifests ?? []) + [name]
+            plan.warnings.append(
+                "\(name) was edited outside Slipway: \(objects.map { "\($0.title): \($0.summary)" }.joined(separator: "; ")); "
+                    + "to discard the edits: \(slipway: "update cluster \(state.name) --reset-addon \(name)")")
+        }
+        return plan
+    }
+
+    /// Adds the expected effects on Kubernetes objects to a plan: which are deleted with their add-ons, which data and outside changes are
+    /// overwritten, and which the API rejects. Problems that the API can't predict are reported during the run.
     func addingObjectForecast(_ plan: Plan, desired: Cluster, state: ClusterState, seen: Observation, drain: DrainOverrides) async throws
         -> Plan
     {
         var plan = plan
-        let steps = plan.steps.indices.filter { [.applyAddon, .removeAddon].contains(plan.steps[$0].action.name) }
-        for index in steps {
+        let steps = plan.steps.indices.filter { [.applyAddon, .removeAddon, .deleteKeptObjects].contains(plan.steps[$0].action.name) }
+        for index in steps where plan.steps[index].action.name != .deleteKeptObjects {
             try await addObjectChanges(to: &plan, at: index, desired: desired, isNewCluster: !state.etcd.isInitialised, seen: seen)
         }
         guard !steps.isEmpty, seen.cluster.api.status == .ready else { return plan }
+        // A newer API server may accept what the running one rejects.
+        let isUpgrading = state.heldVersion != nil || state.desired.spec.kubernetesVersion != desired.spec.kubernetesVersion
         let state = state.showing(desired)
         let access = try await clusterAccess(state.refreshed(by: seen.cloud))
         let addonRecords = AddonRecord.all(in: try await access.get(path: AddonRecord.listPath), cluster: state.identity)
+        let renderings = { [clients] in try await clients.objects.renderings() }
+        var changingKinds = (desired.spec.helmReleases ?? []).filter { plan.targets(of: .applyRelease).contains($0.releaseID) }
+            .flatMap { DefinedKind.all(in: Manifests.outline(of: $0)) }
         for index in steps {
-            let version: KubernetesVersion? =
-                if case .cluster(.applyAddon(_, let version, _)) = plan.steps[index].action { version } else { nil }
-            let input = try AddonInput(desired, of: state, for: version)
-            let name = plan.steps[index].address.name
+            let (name, action) = (plan.steps[index].address.name, plan.steps[index].action)
+            let version: KubernetesVersion? = if case .cluster(.applyAddon(_, let version, _)) = action { version } else { nil }
             let ownership = AddonOwnership(name: name, state: state, access: access, run: context.run)
             let addon = desired.spec.wantedAddons.first { $0.name == name }
-            let objects = try addon?.outline(input) ?? []
-            let wanted = objects.map(AddonRecord.Reference.init)
+            let objects = try addon?.outline(AddonInput(desired, of: state, for: version)) ?? []
             let record = addonRecords.first { $0.name == name }
-            let left = (record?.objects ?? []).filter { !wanted.contains($0) }
-            let leftovers = try await ownership.leftovers(of: left)
-            let deleted = leftovers.compactMap { DeletedObject($0, drain: drain) }
-            plan.steps[index].deletes = deleted.isEmpty ? nil : deleted
-            let stays = leftovers.filter { $0.fate == .keptUnlessListed }.map(\.reference.title)
-            if !stays.isEmpty, drain.deletesCustomObjects != true, drain.deletesManifestData != true {
-                plan.warnings.append(
-                    "\(name): these stay in the cluster, because they may hold data, unless you pass --delete-custom-objects: "
-                        + "\(stays.joined(separator: ", "))")
+            var forecast = ObjectForecast(spec: desired.spec, overrides: drain)
+            forecast.objects = plan.steps[index].objects
+            try await forecast.addLeftovers(of: record, wanted: objects, ownership: ownership, renderings: renderings)
+            if action.name == .removeAddon, name == AddonSpec.loadBalancerController {
+                forecast.warnings += try await strandedLoadBalancers(access)
             }
-            let data = leftovers.filter { $0.fate == .dataKeptUnlessListed }.map(\.reference.title)
-            if !data.isEmpty, drain.deletesManifestData != true {
-                plan.warnings.append(
-                    "\(name): these stay in the cluster with their data, unless you pass --delete-manifest-data: "
-                        + "\(data.joined(separator: ", "))")
+            if action.name == .applyAddon {
+                let now = objects.filter { ChartHook($0)?.isFor(upgrade: record?.wasInstalled ?? false) != false }
+                changingKinds += DefinedKind.all(in: objects)
+                do {
+                    let live = try await ownership.check(now)
+                    if !desired.spec.lists(addon: name) {
+                        try await forecast.checkData(of: now, live: live, ownership: ownership, renderings: renderings)
+                    }
+                    await forecast.findRejections(among: now, ownership: ownership, changingKinds: changingKinds, isCertain: !isUpgrading)
+                } catch let error as SlipwayError where error.code == .refused {
+                    forecast.rejection = error
+                }
+                if let stored = addon?.stored?.objects {
+                    forecast.warnings += try await RenderingGaps(of: stored).warnings(onApplyingFor: version, after: record, in: access)
+                }
             }
-            if addon == nil, name == AddonSpec.loadBalancerController { plan.warnings += try await strandedLoadBalancers(access) }
-            let isUpgrade = record?.wasInstalled ?? false
-            let now = objects.filter { ChartHook($0)?.isFor(upgrade: isUpgrade) != false }
-            let found = try await warnings(on: now, of: name, isOutline: addon?.stored != nil, ownership: ownership, access: access)
-            let values: Set<String> = found.isEmpty ? [] : addon?.stored?.objects?.hiddenTexts ?? []
-            plan.warnings += found.map { "\($0.withoutValues(values))" }
+            // Only the commands that apply the spec fail at this.
+            if let error = forecast.rejection {
+                forecast.warnings.append("\(name): it will be refused: \(error.cause)\(error.hint, after: "; ")")
+            }
+            forecast.add(to: &plan.steps[index])
+            plan.warnings += plan.steps[index].warnings ?? []
         }
         return plan
     }
@@ -78,9 +104,8 @@ extension ClusterSession {
         let name = plan.steps[index].address.name
         let digest = seen.cluster.addons?[name]
         let installed = try await clients.objects.installed(digest: digest ?? "")
-        let wanted = desired.spec.manifests?.first { $0.name == name }?.objects
         var notes: [Advice] = []
-        if let wanted {
+        if let wanted = desired.spec.manifests?.first(where: { $0.name == name })?.objects {
             let isNew = isNewCluster || seen.cluster.api.status == .ready && digest == nil
             let changes = wanted.changes(since: installed, isNew: isNew, isUpgrade: isNew ? false : digest == "" ? nil : true)
             plan.steps[index].objects = changes
@@ -88,9 +113,10 @@ extension ClusterSession {
             if changes.contains(where: { $0.title.hasPrefix("CustomResourceDefinition ") }) {
                 notes.append("\(name): its CRDs are applied first, also in upgrades, and stay if the entry is removed.")
             }
-        }
-        if let hooks = (wanted ?? installed)?.ignoredHooks, !hooks.isEmpty {
-            notes.append("\(name): hooks for tests, rollbacks and uninstalling never run: \(hooks.joined(separator: ", ")).")
+            notes += RenderingGaps(of: wanted).notes(isUnfinished: digest == "")
+        } else if let installed, desired.spec.helmReleases?.contains(where: { $0.releaseName == installed.inputs.request.release }) != true
+        {
+            plan.warnings += RenderingGaps(of: installed).warningsOnRemoval
         }
         if !notes.isEmpty { plan.notes = (plan.notes ?? []) + notes }
     }
@@ -104,51 +130,5 @@ extension ClusterSession {
             "\(AddonSpec.loadBalancerController): the load balancers for these Services keep costing money, and get no new workers as "
                 + "targets, unless you first delete the Ingresses or Services that own them: \(services.sorted().joined(separator: ", "))"
         ]
-    }
-
-    /// - Parameter isOutline: whether the CRDs lack their schemas, so that the API would reject them.
-    private func warnings(
-        on objects: [JSONValue], of addon: String, isOutline: Bool, ownership: AddonOwnership, access: any ClusterAccess
-    ) async throws -> [String] {
-        do {
-            try await ownership.check(objects)
-        } catch let error as SlipwayError where error.code == .refused {
-            return ["\(addon): it will be refused: \(error.cause); \(error.hint?.text ?? "")"]
-        }
-        return try await objects.concurrentMap { object -> [String] in
-            if isOutline, object["kind"] == "CustomResourceDefinition" { return [] }
-            guard let forecast = try? await access.forecast(applying: object) else { return [] }
-            return Self.lines(forecast, AddonRecord.Reference(object), of: addon)
-        }.flatMap(\.self)
-    }
-
-    private static func lines(_ forecast: ApplyForecast, _ object: AddonRecord.Reference, of addon: String) -> [String] {
-        var lines: [String] = []
-        if !forecast.overwritten.isEmpty {
-            lines.append(
-                "\(addon): outside changes to \(object.title) will be overwritten: \(forecast.overwritten.joined(separator: ", "))")
-        }
-        if let refusal = forecast.refusal {
-            lines.append(
-                object.isReplaceable && forecast.needsRecreation
-                    ? "\(addon): \(object.title) cannot be changed: it is deleted and re-created"
-                    : "\(addon): the API will reject \(object.title): \(refusal)")
-        }
-        return lines
-    }
-}
-
-extension DeletedObject {
-    /// Returns nil if the object stays in the cluster.
-    fileprivate init?(_ leftover: AddonOwnership.Leftover, drain: DrainOverrides) {
-        // Deleting a CRD deletes its objects anyway.
-        let deletesCustomObjects = drain.deletesCustomObjects == true || drain.deletesManifestData == true
-        switch leftover.fate {
-        case .deleted: self.init(leftover.reference.title)
-        case .deletedWithData: self.init(leftover.reference.title, holdsData: true)
-        case .keptUnlessListed where deletesCustomObjects: self.init(leftover.reference.title, holdsData: true)
-        case .dataKeptUnlessListed where drain.deletesManifestData == true: self.init(leftover.reference.title, holdsData: true)
-        case .keptUnlessListed, .dataKeptUnlessListed, .isReleased: return nil
-        }
     }
 }

@@ -3,7 +3,7 @@ public import ClusterModel
 extension Planner {
     /// Adds the steps that nothing else depends on. They come last, so that their failure holds up no other change.
     public static func addingLastSteps(to plan: Plan, _ input: PlanningInput) -> Plan {
-        var plan = plan
+        var plan = deletingKeptObjects(after: plan, input)
         let releases = HelmSteps(input).steps(following: &plan)
         plan = refreshingNetwork(after: spreadingDNS(after: plan, input), input)
         plan.steps += releases

@@ -145,7 +145,9 @@ public struct GeneratedData {
                 if old == token {
                     if hadPasswords, Kind(token) == .password { doubts[key] = .new }
                 } else if isChanged {
-                    let isDigest = Kind(token) == .hash || token.utf8.count >= 32 && token.allSatisfy(\.isHexDigit)
+                    // A chart that looks its Secret up would keep such a text too, so that is a random key and no digest.
+                    let isHexadecimal = token.utf8.count >= 32 && token.allSatisfy(\.isHexDigit) && fresh.gaps?.usesLookup != true
+                    let isDigest = Kind(token) == .hash || isHexadecimal
                     // A password that was removed from the values is meant to stay.
                     if isDigest || changed.contains(where: { $0 != old && token.contains($0) != old.contains($0) }) { doubts[key] = .kept }
                 }

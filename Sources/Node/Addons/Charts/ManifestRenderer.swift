@@ -13,6 +13,8 @@ public actor ManifestRenderer {
         let first: String
         let second: String
         let sha256: String?
+        /// A rendered chart's text as an upgrade, which is empty if that fails, and what its templates ask of a cluster.
+        public var upgrade: (text: String, gaps: StoredObjects.Gaps)?
         /// The chart of a Helm release, and the text of its `crds` folder.
         public var release: (chart: StoredObjects.Chart, definitions: String)?
 
@@ -49,6 +51,13 @@ public actor ManifestRenderer {
         } else {
             result.secondOutline = try output.second == output.first ? result.outline : objects(in: output.second, for: request).outline
         }
+        if let (text, gaps) = output.upgrade {
+            let upgraded = text == output.first ? result.outline : (try? objects(in: text, for: request).outline) ?? []
+            let (hooks, differs) = (result.uninstallHooks, Self.differs(upgraded, from: result))
+            result.gaps = gaps
+            result.gaps?.uninstallHooks = hooks
+            result.gaps?.differsInUpgrades = differs
+        }
         result.sha256 = output.sha256
         results[request] = result
         return result
@@ -62,6 +71,7 @@ public actor ManifestRenderer {
             all.outline += part.outline
             all.schemas.merge(part.schemas) { $1 }
             all.ignoredHooks += part.ignoredHooks
+            all.uninstallHooks += part.uninstallHooks
         }
         if let namespace = request.namespace {
             let custom = Set(request.clusterScopedKinds + DefinedKind.clusterScoped(among: DefinedKind.all(in: all.outline)))
@@ -87,7 +97,10 @@ public actor ManifestRenderer {
         var result = RenderedObjects()
         for var object in found.map(\.value) {
             guard !Manifests.isSkippedHook(object) else {
-                if ["Job", "Pod"].contains(object["kind"]?.text) { result.ignoredHooks.append(object.objectTitle) }
+                guard ["Job", "Pod"].contains(object["kind"]?.text) else { continue }
+                result.ignoredHooks.append(object.objectTitle)
+                let isForUninstall = object["metadata"]?["annotations"]?["helm.sh/hook"]?.text?.contains("-delete") == true
+                if isForUninstall { result.uninstallHooks.append(object.objectTitle) }
                 continue
             }
             if object.isDefinition, let versions = object["spec"]?["versions"], let name = object["metadata"]?["name"]?.text {
@@ -99,6 +112,19 @@ public actor ManifestRenderer {
         }
         documents[text] = result
         return result
+    }
+
+    /// Returns whether the objects of an upgrade differ from those of an installation in more than their random data.
+    private static func differs(_ upgraded: [JSONValue], from installed: RenderedObjects) -> Bool {
+        func applied(_ objects: [JSONValue]) -> [AddonRecord.Reference: JSONValue] {
+            Dictionary(objects.filter { ChartHook($0)?.isFor(upgrade: true) != false }.map { (AddonRecord.Reference($0), $0) }) { $1 }
+        }
+        let (first, second, third) = (applied(installed.outline), applied(installed.secondOutline), applied(upgraded))
+        return first.count != third.count
+            || first.contains { key, object in
+                guard let again = second[key] else { return false }
+                return !object.changedPaths(since: third[key] ?? [:]).isSubset(of: object.changedPaths(since: again))
+            }
     }
 
     /// Moves a Secret's `stringData` to `data`, because server-side apply never removes a key that was written as `stringData`.

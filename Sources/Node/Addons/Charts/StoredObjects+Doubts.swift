@@ -20,7 +20,7 @@ extension StoredObjects {
                 case .new: "these fields get new generated data, which won't match an earlier password, such as one that a volume has"
                 }
             return "\(inputs.name): \(problem): \(TerminalText.clean(fields.sorted().joined(separator: ", "))). "
-                + "If that matters, set them in the chart's values, or raise the entry's secretsRevision to replace all generated data"
+                + "If that matters, set them in the chart's values"
         }
     }
 }

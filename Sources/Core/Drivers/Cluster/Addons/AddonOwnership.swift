@@ -18,28 +18,54 @@ public struct AddonOwnership: Sendable {
         cluster = RetryingAccess(access: access, run: run)
     }
 
+    /// The add-on's entry in `manifests`, if it is the user's.
+    var entry: ManifestSpec? { state.desired.spec.manifests?.first { $0.name == name } }
+
     /// Checks that the add-on may apply the objects. It can adopt objects that Kubernetes created or that another add-on no longer wants,
     /// but not ones installed by other means.
-    /// - Returns: The objects that already exist.
-    /// - Throws: `.refused` for the first object that the add-on may not change.
+    /// - Returns: The live version of the objects that already exist.
+    /// - Throws: `.refused` if the add-on may not change some of them.
     @discardableResult
-    public func check(_ objects: [JSONValue]) async throws -> Set<AddonRecord.Reference> {
-        var present: Set<AddonRecord.Reference> = []
+    public func check(_ objects: [JSONValue]) async throws -> [AddonRecord.Reference: JSONValue] {
+        var present: [AddonRecord.Reference: JSONValue] = [:]
+        var foreign: [(reference: AddonRecord.Reference, live: JSONValue)] = []
         for object in objects {
             guard let there = try await cluster.get(object) else { continue }
             let reference = AddonRecord.Reference(object)
-            present.insert(reference)
+            present[reference] = there
             let owner = there.addon
             if owner == name || owner == nil && reference.isCreatedByKubernetes(there) { continue }
             if owner == nil, there["metadata"]?["annotations"]?[Self.createdForAnnotation] != nil { continue }
+            // The spec is invalid unless stored entries that share a CRD agree on it.
+            if let owner, object.isDefinition, entry?.isStored == true,
+                state.desired.spec.manifests?.contains(where: { $0.name == owner }) == true
+            {
+                continue
+            }
             if let owner, try !wanted(by: { $0 == owner }).contains(where: { reference.mayBeSameObject(of: $0, there) }) { continue }
-            throw SlipwayError(
-                .refused, doing: "installing the add-on",
-                cause: "the cluster has a \(reference.title) that \(owner.map { "belongs to \($0)" } ?? "Slipway did not create")",
-                hint: "to keep what was installed by other means, remove \(name) from the spec; to hand the object over: "
-                    + "\(state.kubectl) label \(reference.option)\(reference.kind.lowercased()) \(reference.name) \(Addon.label)=\(name)")
+            foreign.append((reference, there))
         }
-        return present
+        guard let (reference, there) = foreign.first else { return present }
+        var hint: Advice =
+            "to keep what was installed by other means, remove \(name) from the spec; to hand the object over: "
+            + "\(state.kubectl) label \(reference.option)\(reference.kind.lowercased()) \(reference.name) \(Addon.label)=\(name)"
+        if let release = foreign.lazy.compactMap(\.live.helmRelease).first {
+            hint = "to adopt the Helm release \(release), list its chart in helmReleases; " + hint
+        } else if there.isDefinition, entry?.settings.chart != nil {
+            hint = "to use the CRDs that the cluster has, set crds: skip; " + hint
+        }
+        let others = TerminalText.listed(foreign.dropFirst().map(\.reference.title), atMost: 10)
+        throw SlipwayError(
+            .refused, doing: "installing the add-on",
+            cause: "the cluster has a \(reference.title) that \(there.addon.map { "belongs to \($0)" } ?? "Slipway did not create")"
+                + (foreign.count > 1 ? ", and also \(others)" : ""), hint: hint)
+    }
+
+    /// Returns the objects that left the add-on earlier and were kept.
+    func keptObjects() async throws -> [AddonRecord.Reference] {
+        guard Addon.keepsData(name) else { return [] }
+        let record = try await cluster.get(path: AddonRecord.path(of: name, kept: true))
+        return record.flatMap { AddonRecord($0, cluster: state.identity, kept: true) }?.objects ?? []
     }
 
     /// An object that is no longer part of the add-on.
@@ -67,10 +93,12 @@ public struct AddonOwnership: Sendable {
     /// under another API version.
     public func leftovers(of references: [AddonRecord.Reference]) async throws -> [Leftover] {
         guard !references.isEmpty else { return [] }
-        let releases = (state.desired.spec.helmReleases ?? []).flatMap(Manifests.outline).map(AddonRecord.Reference.init)
-        let wanted = try wanted { _ in true } + releases
+        let entries = state.desired.spec.helmReleases ?? []
+        let wanted = try wanted { _ in true } + entries.flatMap(Manifests.outline).map(AddonRecord.Reference.init)
         return try await references.concurrentMap { reference -> Leftover? in
             guard let there = try await cluster.get(reference.object), there.addon == name else { return nil }
+            // A Helm release has taken the object over.
+            if let release = there.helmRelease, entries.contains(where: { $0.releaseID == release }) { return nil }
             for namesake in wanted where reference.mayBeSameObject(of: namesake, there) {
                 if try await cluster.get(namesake.object)?["metadata"]?["uid"] == there["metadata"]?["uid"] { return nil }
             }

@@ -11,8 +11,10 @@ extension ClusterDriver {
         _ references: [AddonRecord.Reference], named: [DeletedObject]?, ownership: AddonOwnership, context: StepContext
     ) async throws {
         let titles = Set((named ?? []).map(\.title))
+        let earlier = try await ownership.keptObjects()
         // Delete dependents before their dependencies.
-        let leftovers = try await ownership.leftovers(of: references.reversed()).filter { leftover in
+        let all = try await ownership.leftovers(of: (earlier.filter { !references.contains($0) } + references).reversed())
+        let leftovers = all.filter { leftover in
             ![.keptUnlessListed, .dataKeptUnlessListed].contains(leftover.fate) || titles.contains(leftover.reference.title)
                 || leftover.isTerminating
         }
@@ -48,6 +50,11 @@ extension ClusterDriver {
         for leftover in rest where !first.contains(where: { $0.reference == leftover.reference }) {
             try await cluster.delete(leftover.object)
         }
+        // A later plan can then delete what was kept. The add-on's own record lists the objects until this is written.
+        let kept = all.reversed().map(\.reference).filter { reference in !leftovers.contains { $0.reference == reference } }
+        guard kept != earlier else { return }
+        let record = AddonRecord(name: ownership.name, kept: kept).object(cluster: ownership.state.identity)
+        if kept.isEmpty { try await cluster.delete(record) } else { try await cluster.apply(record) }
     }
 
     private func waitUntilPodsAreDeleted(

@@ -32,7 +32,15 @@ extension ClusterDriver {
         let all = try addon.objects(input)
         let objects = all.filter { ChartHook($0)?.isFor(upgrade: isUpgrade) != false }
         let ownership = AddonOwnership(name: name, state: state, access: access, run: context.run)
-        let present = try await ownership.check(objects)
+        let live = try await ownership.check(objects)
+        let present = Set(live.keys)
+        let isUsers = ownership.entry != nil
+        var forecast = ObjectForecast(spec: state.desired.spec, overrides: overrides)
+        if isUsers {
+            try await forecast.checkData(of: objects, live: live, ownership: ownership, renderings: renderings)
+            try await forecast.addLeftovers(of: before, wanted: all, ownership: ownership, renderings: renderings)
+            try forecast.requireSafe(asReviewedIn: step)
+        }
         let withoutImages = try await importImages(of: addon, for: version, state: state, context: context)
         if name == Addon.imagesName { try await restartPodsWaitingForImages(state: state, cluster: cluster, context: context) }
         let wanted = objects.map(AddonRecord.Reference.init)
@@ -59,7 +67,7 @@ extension ClusterDriver {
             own = try await addingCloudToken(to: own, of: addon, cluster: cluster)
         }
         // A restart might take a user's own workload down.
-        if isUpgrade, state.desired.spec.manifests?.contains(where: { $0.name == name }) != true {
+        if isUpgrade, !isUsers {
             for index in own.indices {
                 own[index] = try await restartingStalePods(of: own[index], reset: reset, cluster: cluster, now: context.run.now())
             }
@@ -69,6 +77,11 @@ extension ClusterDriver {
             try await apply(object, replacing: present, state: state, cluster: access, context: context)
         }
         if let stored = addon.stored { try await createMissingNamespaces(for: objects, of: stored, cluster: cluster) }
+        if isUsers {
+            // Only now do the namespaces exist. A migration must not run for objects that can't follow it.
+            await forecast.findRejections(among: objects, ownership: ownership, changingKinds: DefinedKind.all(in: objects))
+            try forecast.requireSafe(asReviewedIn: step)
+        }
         var ended = try await run(.before, of: objects, upgrade: isUpgrade, digest: digest, state: state, cluster: access, context: context)
         for object in AddonOrder.injectorsFirst(own) where !isPrerequisite(object) {
             try await apply(object, replacing: present, state: state, cluster: access, context: context)

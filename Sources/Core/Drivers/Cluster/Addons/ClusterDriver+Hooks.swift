@@ -16,7 +16,10 @@ extension ClusterDriver {
     ) async throws -> [AddonRecord.Reference] {
         let cluster = RetryingAccess(access: access, run: context.run)
         let hooks = ChartHook.all(in: objects, moment, upgrade: upgrade)
+        let earlier = moment == .after ? ChartHook.all(in: objects, .before, upgrade: upgrade).map(\.object) : []
         for hook in hooks {
+            // A hook for both moments runs twice.
+            let digest = earlier.contains(hook.object) ? "\(digest)-after" : digest
             guard hook.runsToCompletion else {
                 try await cluster.apply(hook.object)
                 continue

@@ -127,11 +127,10 @@ import Testing
                 "apiVersion": "v1", "kind": "Service", "metadata": ["name": "kube-dns", "namespace": "kube-system"],
             ]
             harness.simulator.network(uid) { $0.objects["Service/kube-system/kube-dns"] = theirs }
-            let preview = try await harness.update(Self.named, yes: false).plan
-            #expect(preview.warnings.contains { $0.hasPrefix("dns: it will be refused: the cluster has a Service kube-system/kube-dns") })
-            let run = await #expect(throws: RunFailure.self) { try await harness.update(Self.named) }
-            let failure = try #require(run?.report.errors.first)
-            #expect(failure.code == .refused && failure.cause.contains("Service kube-system/kube-dns"), "\(failure)")
+            for yes in [false, true] {
+                let failure = await #expect(throws: SlipwayError.self) { try await harness.update(Self.named, yes: yes) }
+                #expect(failure?.code == .refused && failure?.cause.contains("Service kube-system/kube-dns") == true)
+            }
             #expect(try await objects(harness)["Service/kube-system/kube-dns"] == theirs)
             #expect(try await objects(harness)["Deployment/kube-system/coredns"] == nil, "no object of the add-on was applied")
         }
@@ -169,7 +168,7 @@ import Testing
                 removed.warnings.contains { $0.hasPrefix("shop: these stay") && $0.hasSuffix("--delete-custom-objects: Cart shop/first") })
             let left = try await Set(objects(harness).keys).subtracting(before.keys)
             let kept: Set = ["CustomResourceDefinition/carts.shop.example", "Namespace/shop", "PersistentVolumeClaim/shop/data"]
-            #expect(left == kept.union(["Cart/shop/first"]))
+            #expect(left == kept.union(["Cart/shop/first", "ConfigMap/kube-system/slipway-kept-shop"]))
             #expect(try await harness.validate() == [:])
             // Deleting data takes a flag, and the plan lists the affected objects.
             cluster.spec.manifests = [
