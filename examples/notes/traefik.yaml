@@ -1,4 +1,4 @@
-# The tutorial's ingress controller, as a value for spec.manifests.
+# The tutorial's ingress controller, as a value for spec.helmReleases.
 - name: traefik
   namespace: traefik
   repository: https://traefik.github.io/charts
