@@ -18,6 +18,13 @@ def rendered_keeps_passwords(cluster: Cluster) -> None:
     assert charts.update(manifests=[charts.entry({"greeting": "second"})]).says("always rendered as an installation")
     assert charts.password() == generated and not charts.get("Secret", "ours-tls")
 
+    charts.update(manifests=[charts.entry({"token": True})])
+    assert charts.update(manifests=[charts.entry()], code=77).says("would lose its generated token")
+    charts.run("update", "--yes", "--overwrite-manifest-data")
+    charts.write(manifests=[charts.entry({"password": "chosen"})])
+    assert charts.run("plan").says("~! Secret")
+    charts.write(manifests=[charts.entry()])
+
     charts.edit("Secret", {"password": base64.b64encode(b"rotated-by-hand").decode()})
     charts.edit("ConfigMap", {"greeting": "edited"})
     drift = charts.run("plan", "--reconcile", "--detailed-exit-code", code=2)

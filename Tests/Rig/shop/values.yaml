@@ -14,3 +14,4 @@ recreate: false
 budget: false
 podHook: ""
 certificate: false
+token: false

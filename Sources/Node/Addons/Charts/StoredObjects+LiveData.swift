@@ -3,9 +3,12 @@ package import ClusterModel
 /// Compares generated data with what the cluster has. The last rendering doesn't show that: someone may have changed a password since, or
 /// the Secret may be older than the entry.
 extension StoredObjects {
-    /// Returns whether the chart has generated a password or key in a Secret.
-    package func hasGeneratedData(in title: String) -> Bool {
-        generated.contains { $0.key.hasPrefix("\(title) ") && $0.value.contains { GeneratedData.Kind($0) != .hash } }
+    /// Returns whether the chart has generated a password or key in a Secret, or in one entry of its data.
+    package func hasGeneratedData(in title: String, key: String? = nil) -> Bool {
+        generated.contains { field, tokens in
+            let isMeant = key.map { field == "\(title) .data.\($0)" } ?? field.hasPrefix("\(title) ")
+            return isMeant && tokens.contains { GeneratedData.Kind($0) != .hash }
+        }
     }
 
     /// Returns whether a key of a live Secret has this rendering's value.

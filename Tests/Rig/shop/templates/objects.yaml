@@ -5,6 +5,9 @@ apiVersion: v1
 kind: Secret
 metadata: {name: {{ $name }}}
 data:
+  {{- if .Values.token }}
+  token: {{ randAlphaNum 24 | b64enc }}
+  {{- end }}
   {{- if .Values.password }}
   password: {{ .Values.password | b64enc }}
   {{- else if and $old .Values.keepsPassword }}

@@ -53,16 +53,29 @@ extension ObjectForecast {
             if object.isDefinition {
                 try await checkDefinition(live: there, in: ownership.cluster) { try stored?.completing(object) ?? object }
             }
-            guard object["kind"] == "Secret", let stored else { continue }
-            let changed = (object["data"]?.members ?? [:]).filter { key, new in there["data"]?[key].map { $0 != "" && $0 != new } == true }
-            let earlier = changed.isEmpty ? [] : try await renderings()
-            let generated = changed.keys.filter { stored.regenerates($0, of: object, live: there, renderings: earlier) }
-            // A change of the values can be reverted, unless it replaces generated data or someone else's.
-            let replaced = changed.keys.filter { key in
-                stored.regenerates(key, of: object, live: there, renderings: []) || !earlier.contains { $0.hasWritten(key, of: there) }
-            }
-            replaceData(of: object.objectTitle, in: replaced.map { ".data.\($0)" }, generated: generated.map { ".data.\($0)" })
+            if object["kind"] == "Secret", let stored { try await checkSecret(object, of: stored, live: there, renderings: renderings) }
         }
+    }
+
+    private mutating func checkSecret(_ secret: JSONValue, of stored: StoredObjects, live: JSONValue, renderings: Renderings) async throws {
+        let differing = (live["data"]?.members ?? [:]).filter { $0.value != "" && $0.value != secret["data"]?[$0.key] }.keys.sorted()
+        guard !differing.isEmpty else { return }
+        let (title, earlier) = (secret.objectTitle, try await renderings())
+        func wasGenerated(_ key: String) -> Bool {
+            earlier.contains { $0.hasWritten(key, of: live) && $0.hasGeneratedData(in: title, key: key) }
+        }
+        let changed = differing.filter { secret["data"]?[$0] != nil }
+        let generated = changed.filter { stored.regenerates($0, of: secret, live: live, renderings: earlier) }
+        // A change of the values can be reverted, unless it replaces generated data or someone else's.
+        let replaced = changed.filter { key in
+            let isGenerated = stored.hasGeneratedData(in: title, key: key)
+            return (isGenerated ? stored.regenerates(key, of: secret, live: live, renderings: []) : wasGenerated(key))
+                || !earlier.contains { $0.hasWritten(key, of: live) }
+        }
+        let dropped = differing.filter { secret["data"]?[$0] == nil && live.irreplaceableData[$0] != nil && wasGenerated($0) }
+        replaceData(of: title, in: (replaced + dropped).map { ".data.\($0)" }, generated: generated.map { ".data.\($0)" })
+        guard !dropped.isEmpty else { return }
+        addLoss(title, "would lose its generated \(TerminalText.clean(dropped.joined(separator: ", ")))", consent: .overwriteManifestData)
     }
 
     /// Sends the objects to the API as a dry run, and adds what it would overwrite, re-create or reject.
