@@ -13,6 +13,10 @@ public enum HostTemplates {
     public static var packageFunctions: String { Embedded.node_apt_sh + Embedded.host_packages_sh }
     public static var floatingAddressUnit: String { Embedded.host_floating_address_service }
     public static var releaseScript: String { Embedded.host_originals_sh + Embedded.node_user_files_sh + Embedded.host_release_sh }
+    /// Follows `common`, and comes before `releaseScript`.
+    public static var cleanScript: String { Embedded.host_clean_sh }
+    public static var firewallScript: String { Embedded.host_firewall_sh }
+    public static var firewallUnit: String { Embedded.host_firewall_service }
     public static var tunnelScript: String { Embedded.host_pod_tunnel_sh }
     public static var tunnelUnit: String { Embedded.host_pod_tunnel_service }
     public static var tunnelTimer: String { Embedded.host_pod_tunnel_timer }

@@ -166,6 +166,6 @@ import Testing
 
     @Test(arguments: ["changed file /etc/containerd/config.toml", "unknown"])
     func hostWithDifferencesIsNotReportedAsRestored(report: String) {
-        #expect(!HostsCloud.comparison(HostLines(report), of: Sample.host(2)).contains("as it was"))
+        #expect(!HostRelease.comparison(HostLines(report), of: Sample.host(2)).contains("as it was"))
     }
 }

@@ -48,7 +48,13 @@ import Testing
         ("missing etcd etcd-server", "error packages", "system's own etcd"),
         ("cpus 1", "error size", "1 processors"),
         ("memory 1699", "error size", "1699 MiB"),
-        ("disk 10239", "error size", "10239 MiB"),
+        ("folder /var/lib/containerd 10239 rw", "error size", "10239 MiB"),
+        ("folder /opt/slipway 1023 rw", "error size", "1023 MiB free in /opt/slipway"),
+        ("folder /opt/slipway 5000 rw,nosuid,noexec", "error system", "noexec"),
+        ("folder /var/lib/kubelet 5000 rw,noexec", "warning system", "emptyDir"),
+        ("folder /usr/local/bin 5000 ro,relatime", "error system", "read-only"),
+        ("folder /var/lib/etcd", "warning size", "couldn't be checked"),
+        ("no-resolver /etc/resolv.conf", "warning system", "no name server"),
     ]
 
     @Test func eachProblemYieldsOneFinding() throws {
@@ -65,6 +71,11 @@ import Testing
     func harmlessFactsYieldNoFindings(lines: String) throws {
         let findings = found(try rules(lines))
         #expect(findings == [])
+    }
+
+    @Test func hostWithoutNameServerIsRefusedIfTheClusterHasDNS() throws {
+        let inventory = try #require(HostInventory(Sample.cluster().spec))
+        #expect(found(try rules("no-resolver /etc/resolv.conf", inventory: inventory)) == ["error system"])
     }
 
     @Test func debianPackageVersionsAreAccepted() throws {

@@ -229,7 +229,7 @@ extension HostsCloud {
         #expect(error.code == .unreachable)
         #expect(harness.messages.isEmpty)
         try await harness.cloud(towards: Sample.cluster(workers: [])).deleteMachine(Sample.identity, name: worker)
-        #expect(harness.messages.last?.contains("list it again") == true)
+        #expect(harness.messages.last?.contains("keeps what \(worker) has put on it") == true)
         try await harness.cloud(forgetting: true).deleteMachine(Sample.identity, name: worker)
         #expect(harness.messages.last?.contains("--uid 0011aabb") == true)
     }

@@ -23,6 +23,8 @@ final class HostsHarness: Sendable {
         return harness
     }
 
+    func change(_ edit: (inout ClusterState) -> Void) { state.withLock { edit(&$0) } }
+
     var messages: [String] { messageLog.withLock { $0 } }
 
     /// Returns a new cloud, as a new command would have.

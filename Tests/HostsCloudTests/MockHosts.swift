@@ -26,9 +26,13 @@ final class MockHosts: HostAccess {
         var floatingAddress = ""
         /// The output of the VRRP probe.
         var vrrp = ""
+        /// The address that the operator's connections come from.
+        var client = ""
+        /// The output of the check of its open ports.
+        var ports = ""
     }
 
-    enum Kind: Sendable { case survey, inspect, claim, release, table, other }
+    enum Kind: Sendable { case survey, inspect, claim, release, table, mark, other }
 
     private let hosts = Mutex<[IPv4Address: Host]>([:])
     private let calls = Mutex<[(kind: Kind, endpoint: HostEndpoint)]>([])
@@ -81,6 +85,12 @@ final class MockHosts: HostAccess {
                 output = "wireguard-key \(Self.wireGuardKey(number))\n"
                 change(number) { [output] in $0.survey += output }
             }
+        } else if script.contains("lock_ours\nput_mark") {
+            kind = .mark
+        } else if script.contains("SSH_CONNECTION") {
+            output = host.client + "\n"
+        } else if script.hasSuffix(HostFirewall.closedPortsScript) {
+            output = host.ports
         } else if script.contains("echo distant") {
             output = host.floatingAddress
         } else if script.hasSuffix(HostTemplates.releaseScript) {

@@ -77,14 +77,14 @@ import Testing
     @Test func remedyMatchesHostFirewallAndCoversEachNetwork() {
         let lines = "192.0.2.3 udp 8472\n192.0.2.4 udp 8472\n"
         let outputs: [IPv4Address: String] = [
-            Sample.address(1): lines, Sample.address(2): lines, Fixtures.address("198.51.100.1"): lines, Sample.address(3): "zone work\n",
+            Sample.address(1): lines, Sample.address(2): lines, Fixtures.address("10.0.7.1"): lines, Sample.address(3): "zone work\n",
             Sample.address(4): "zone a;b\n",
         ]
         let found = ReachProbe(peers: [], tunnel: TunnelSpec()).findings(outputs)
         let firewalld: String = found[Sample.address(3)]?.first?.remedy.text ?? ""
         let other: String = found[Sample.address(4)]?.first?.remedy.text ?? ""
         #expect(firewalld.contains("firewall-cmd $how --zone=work "))
-        for network in ["192.0.2.0/24", "198.51.100.0/24"] {
+        for network in ["192.0.2.1/32", "192.0.2.2/32", "10.0.7.0/24"] {
             let rules = firewalld.components(separatedBy: "source address=\(network) port port=8472 protocol=udp accept").count - 1
             #expect(rules == 1)
             #expect(other.contains("ufw allow proto udp from \(network) to any port 8472"))

@@ -41,6 +41,10 @@ enum Sample {
             address: address(2), since: "2026-01-01T00:00:00Z", tags: [:])
     }
 
+    private static let folders = (NodeFolder.all(on: .controlPlane, network: cluster().spec.network).map(\.path) + ["/opt/cni/bin"]).map {
+        "folder \($0) 18000 rw,relatime"
+    }
+
     /// Returns the output of `templates/host/inspect.sh` on a healthy host.
     static func inspection(of address: IPv4Address, time: Double) -> String {
         """
@@ -50,7 +54,7 @@ enum Sample {
         systemd 257
         cpus 2
         memory 1973
-        disk 18000
+        \(folders.joined(separator: "\n"))
         key SHA256:key-\(address)
         program apt-get
         program perl

@@ -28,7 +28,7 @@ import Testing
         let harness = try await hosts(claiming: [])
         let error = await #expect(throws: SlipwayError.self) { try await harness.cloud(forNew: three).preflight(three) }
         #expect(error?.cause.contains("192.0.2.1: VRRP from 192.0.2.2, 192.0.2.3 does not arrive") == true)
-        #expect(error?.cause.contains("ufw allow from 192.0.2.0/24 to 224.0.0.18") == true)
+        #expect(error?.cause.contains("ufw allow from 192.0.2.2/32 to 224.0.0.18") == true)
         harness.hosts.change(1) { $0.vrrp = "heard 192.0.2.2\nheard 192.0.2.3\nsent\n" }
         try await harness.cloud(forNew: three).preflight(three)
     }

@@ -296,9 +296,14 @@ import Testing
             "remove some of your own", "remove the cluster's tags from it", "delete the machine with the cloud's own tools",
         ],
         "it needs real hosts, and HostsLongTests follows it": [
-            "remove its line from the spec", "clean it with: slipway delete cluster", "or delete the cluster with --forget-machines",
+            "remove its line from the spec", #"? "slipway delete cluster \(cluster.name) -f FILE"#,
+            "or delete the cluster with --forget-machines", "or leave them as they are: slipway delete cluster",
         ],
-        "DeadHostTests follows it": ["etcd has no quorum without it, so then restore a backup"],
+        "DeadHostTests follows it": [", so then restore a backup", "your hands: slipway rotate cluster"],
+        "it is a precaution, and DeadHostTests rotates the keys of such a cluster": [
+            "rotate the cluster's keys: slipway rotate", #"+ "slipway rotate cluster \(fleet.name) --authorities")"#,
+        ],
+        "it names the command that the user probably meant": ["to replace a machine: slipway delete machine"],
         "it needs machines with clocks, and ClockTests follows it": [#"? "slipway rotate cluster \(state.name) --authorities --yes""#],
         "it only restores files from a copy": [
             "restore both from one backup", "restore both from the same copy", "restore it from a copy", "restore the image, or replace",

@@ -103,6 +103,112 @@ import Testing
         }
     }
 
+    private func set(_ condition: HostCondition, of machines: [String], in shell: Shell) throws {
+        shell.simulator.network(try shell.uid) { $0.hostConditions = Dictionary(uniqueKeysWithValues: machines.map { ($0, condition) }) }
+    }
+
+    /// Removes the last control plane host while it is down, and returns the name of its machine.
+    private func removeDeadHost(in shell: Shell) async throws -> String {
+        let dead = try await killLastControlPlaneHost(in: shell)
+        try await remove(dead, following: try await run("update", in: shell), in: shell)
+        try set(.silent, of: [dead], in: shell)
+        let text = try await run("update --yes", in: shell)
+        #expect(text.contains(Self.keys) && text.contains("its host stays as it is"), "\(text)")
+        return dead
+    }
+
+    private static let keys = "192.0.2.3 was removed while it didn't answer, and still has the cluster's keys"
+
+    private func clean(_ arguments: String..., in shell: Shell) async -> Int32 {
+        await shell.run(["clean", "host", "demo"] + arguments).code
+    }
+
+    @Test(arguments: [true, false]) func removedHostThatReturnsFailsValidationUntilItIsCleaned(byUpdate: Bool) async throws {
+        try await Self.cluster.withCopy { shell in
+            let dead = try await removeDeadHost(in: shell)
+            #expect(try await run("validate", in: shell).contains(Self.keys))
+            #expect(await clean("192.0.2.3", "--yes", in: shell) == 69)
+            #expect(await clean("192.0.2.1", "--yes", in: shell) == 77)
+            #expect(await clean("192.0.2.9", "--yes", in: shell) == 66)
+
+            try set(.running, of: [dead], in: shell)
+            #expect(await clean("192.0.2.3", in: shell) == 0)
+            #expect(try await run("validate", in: shell, exits: 2).contains("slipway clean host demo 192.0.2.3 --yes"))
+            if !byUpdate {
+                try await shell.require("set", "pools.nodes.count=1")
+                #expect(await clean("192.0.2.3", "--yes", in: shell) == 0)
+                #expect(shell.machines(.worker).count == MatrixCluster.workerCount, "the stored change stays pending")
+                #expect(await shell.run("get", "hosts", "demo").output.contains(/192.0.2.3 +cleaned/))
+                try await shell.require("set", "pools.nodes.count=\(MatrixCluster.workerCount)")
+            }
+            try await run("update --yes", in: shell)
+            #expect(try await !run("validate", in: shell).contains("removed"))
+            #expect(await shell.run("get", "hosts", "demo").output.contains(/192.0.2.3 +cleaned/))
+        }
+    }
+
+    @Test func warningAboutKeysLastsUntilAllOfThemAreRotated() async throws {
+        try await Self.cluster.withCopy { shell in
+            _ = try await removeDeadHost(in: shell)
+            try await run("rotate --encryption-key --yes", in: shell)
+            let flags = "--authorities --service-account-key --yes"
+            #expect(try await run("validate", in: shell).contains("slipway rotate cluster demo \(flags)"))
+            try await run("rotate \(flags)", in: shell)
+            #expect(try await !run("validate", in: shell).contains(Self.keys))
+        }
+    }
+
+    @Test func removedHostOutlastsTheStateUntilItIsForgotten() async throws {
+        try await Self.cluster.withCopy { shell in
+            _ = try await removeDeadHost(in: shell)
+            let file = try shell.write(await shell.run("get", "spec", "demo").output, to: "current.yaml")
+            for forgets in [false, true] {
+                if forgets { #expect(await clean("192.0.2.3", "--forget", "--yes", in: shell) == 0) }
+                try FileManager.default.removeItem(atPath: "\(shell.folder)/state/demo/state.json")
+                #expect(try await run("update --recover -f \(file)", in: shell).contains(Self.keys) != forgets)
+            }
+        }
+    }
+
+    @Test func deleteNamesARemovedHostAndStopsAtASilentOne() async throws {
+        try await Self.cluster.withCopy { shell in
+            _ = try await removeDeadHost(in: shell)
+            _ = try await killLastControlPlaneHost(in: shell)
+            #expect(try await run("delete", in: shell).contains("192.0.2.3 was removed earlier"))
+            let count = shell.simulator.with { $0.machines.count }
+            #expect(try await run("delete --yes", in: shell, exits: 69).contains("--forget-machines"))
+            #expect(shell.simulator.with { $0.machines.count } == count)
+        }
+    }
+
+    @Test func twoDeadHostsGetOneAdviceAndARestoreWithTheFile() async throws {
+        try await Self.cluster.withCopy { shell in
+            let dead = shell.machines(.controlPlane).dropFirst().map(\.name)
+            for machine in dead { try await MatrixSituation.controlPlaneHung.arrange(Self.cluster, machine: machine, in: shell) }
+            let advice = "if 192.0.2.2 and 192.0.2.3 are gone for good, remove their lines from the spec and set controlPlane.count to 1"
+            for (line, code) in [("validate", Int32(2)), ("update --yes", 69), ("restore", 69)] {
+                let text = try await run(line, in: shell, exits: code)
+                #expect(text.contains(advice) && text.contains("slipway restore cluster demo"), "\(text)")
+            }
+
+            let file = try shell.write(MatrixCluster(provider: .hosts, controlPlaneCount: 1).spec(), to: "one.yaml")
+            shell.simulator.with { contents in for machine in dead { contents.machines[machine] = nil } }
+            try set(.silent, of: dead, in: shell)
+            #expect(try await run("update -f \(file) --yes", in: shell, exits: 77).contains("slipway restore cluster demo -f \(file)"))
+            #expect(try await run("restore -f \(file) --yes", in: shell).contains("as a second cluster"))
+            try await run("validate --wait 2m", in: shell)
+            #expect(voters(in: shell) == 1)
+        }
+    }
+
+    @Test func newClusterClosesItsPortsAndKeepsTheSetting() async throws {
+        try await Self.cluster.withCopy { shell in
+            let file = try shell.write(Self.cluster.spec(), to: "demo.yaml")
+            #expect(try await !run("update -f \(file) --yes", in: shell).contains("firewall"))
+            #expect(await shell.run("get", "spec", "demo").output.contains("firewall: true"))
+        }
+    }
+
     @Test func newClusterOnTwoHostsIsRefusedAndNotStored() async throws {
         try await Shell.with(simulator: Simulator(provider: .hosts, versions: MatrixCluster.releases)) { shell in
             let file = try shell.write(MatrixCluster(provider: .hosts, controlPlaneCount: 2).spec(), to: "demo.yaml")

@@ -77,7 +77,7 @@ import Testing
         #expect(
             verbs == [
                 "create", "replace", "set", "edit", "unlock", "update", "rolling-update", "reconcile", "upgrade", "patch", "rotate",
-                "apply", "stop",
+                "clean", "apply", "stop",
                 "start", "backup", "restore", "delete", "import", "serve",
                 "status",
                 "get", "validate", "plan", "rehearse", "export", "ssh", "load", "login", "state", "completion", "schema", "man",

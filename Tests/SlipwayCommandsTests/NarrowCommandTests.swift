@@ -28,7 +28,9 @@ import Testing
     @Test func everyCommandIsNarrowOrMeantForTheWholeCluster() {
         let verbs = ["create", "update", "rolling-update", "reconcile", "upgrade", "restore", "delete"]
         let changing = DeclaredCommand.all.map { CommandPath($0.words) }.filter { $0.accepts("--yes") }.map(\.text)
-        #expect(Set(changing).subtracting(Self.tried.map(\.0.rawValue)) == Set(verbs.map { "\($0) cluster" } + ["apply", "serve run"]))
+        // `DeadHostTests` tries the last one, which needs a removed host.
+        let others = ["apply", "serve run", "clean host"]
+        #expect(Set(changing).subtracting(Self.tried.map(\.0.rawValue)) == Set(verbs.map { "\($0) cluster" } + others))
     }
 
     /// Daily, each command succeeds on one provider, and the two refusals are tried.

@@ -21,7 +21,7 @@ import Testing
     @Test func adviceForAWorkerNamesEveryFieldThatMustChange() throws {
         for (before, edit, after) in Self.pools {
             let spec = try HostSpecs.cluster(HostSpecs.text(pool: before)).spec
-            #expect(spec.hostRemovalAdvice(in: "nodes") == "remove its line from the spec\(edit)")
+            #expect(HostRemoval(spec).advice(for: ["10.0.0.21"].compactMap { IPv4Address($0) }) == "remove its line from the spec\(edit)")
             #expect(Specs.findings(HostSpecs.text(pool: after)).allSatisfy { $0.severity != .error }, "\(after)")
         }
     }
@@ -29,7 +29,15 @@ import Testing
     @Test func lastHostOfTheControlPlaneOrAnAutoscaledPoolIsReplaced() throws {
         let spec = try HostSpecs.cluster(HostSpecs.text(pool: "min: 1, max: 1, \(Self.one)")).spec
         for pool in [MachineRole.controlPlanePool, "nodes"] {
-            #expect(spec.hostRemovalAdvice(in: pool) == "list another host in its place")
+            let hosts = (spec.hosts(of: pool) ?? []).map(\.address)
+            #expect(HostRemoval(spec).advice(for: hosts) == "list another host in its place")
         }
+    }
+
+    @Test func severalHostsGetOneAdvice() throws {
+        let spec = try HostSpecs.cluster(HostSpecs.text(pool: "count: 3, hosts: [10.0.0.21, 10.0.0.22, 10.0.0.23]")).spec
+        let hosts = ["10.0.0.23", "10.0.0.21"].compactMap { IPv4Address($0) }
+        let advice = "if 10.0.0.21 and 10.0.0.23 are gone for good, remove their lines from the spec and set pools.nodes.count to 1"
+        #expect(HostRemoval(spec).adviceIfGone(hosts) == advice)
     }
 }

@@ -176,6 +176,26 @@ import Testing
         #expect(try Self.issuersRecord.line() == journal, "the encoding is unchanged")
     }
 
+    private static func hostLeftRecord() throws -> JournalRecord {
+        var machine = try Sample.machine(1)
+        machine.host = HostSpec(address: Fixtures.address("192.0.2.11"))
+        return JournalRecord(
+            sequence: 1, lineage: Sample.lineage, serial: 1, time: Date(timeIntervalSince1970: 1_700_000_000),
+            change: .hostLeft(HostRecord(machine, .removed, keys: ["authorities": ["0011223344556677"]])), mark: nil)
+    }
+
+    private static func stateWithFormerHost() throws -> ClusterState {
+        var state = try Sample.state()
+        state.apply(try #require(try hostLeftRecord().change))
+        return state
+    }
+
+    @Test func formerHostsStayReadable() throws {
+        let (record, state) = (try Self.hostLeftRecord(), try Self.stateWithFormerHost())
+        #expect(try Journal(try Self.fixture("v1/journal-former-host.jsonl") { try record.line() }).records == [record])
+        #expect(try StateDocument(try Self.fixture("v1/state-former-host.json") { try StateDocument(state).bytes() }).state == state)
+    }
+
     private static func newMachineRecords() throws -> [JournalRecord] {
         var machine = try Sample.machine(1)
         machine.isNew = true
@@ -328,6 +348,7 @@ import Testing
             case .machineUpgrading: 16
             case .machineUpgraded: 17
             case .issuers: 18
+            case .hostLeft: 19
             }
         }
         func kind(_ mark: JournalMark) -> Int {
@@ -340,8 +361,9 @@ import Testing
         let records =
             try Sample.records() + Self.cloudRecords() + Self.machineRecords() + [
                 Self.accountRecord(), Self.rollingRecord(), Self.restoringRecord(), Self.begunRecord, Self.issuersRecord,
+                try Self.hostLeftRecord(),
             ]
-        #expect(Set(records.compactMap { $0.change.map(kind) }) == Set(0...18))
+        #expect(Set(records.compactMap { $0.change.map(kind) }) == Set(0...19))
         #expect(Set(records.compactMap { $0.mark.map(kind) }) == Set(0...2))
     }
 
@@ -452,6 +474,7 @@ import Testing
         underWay.apply(.restoring(RestoreRecord(id: "a", backup: "b", from: "c")))
         underWay.apply(.planBegun("a"))
         underWay.apply(.issuers(IssuerRecord()))
+        underWay.formerHosts = try Self.stateWithFormerHost().formerHosts
         let onHosts = try Self.stateOnHosts()
         for state in [try Self.fullState(), try Self.cloudState(), try Self.stateOnAWS(), try Sample.state(), underWay, onHosts] {
             #expect(document.problems(try StateCoding.decode(JSONValue.self, StateDocument(state).bytes())) == [])
@@ -459,7 +482,7 @@ import Testing
         let line = JSONSchemaValidator(StateJSONSchema.journalLine)
         let latest = [
             Self.accountRecord(), Self.rollingRecord(), Self.rollingRecord(nil), Self.restoringRecord(), Self.restoringRecord(nil),
-            Self.begunRecord, Self.issuersRecord,
+            Self.begunRecord, Self.issuersRecord, try Self.hostLeftRecord(),
         ]
         for record in try Sample.records() + Self.cloudRecords() + Self.machineRecords() + latest {
             #expect(line.problems(try StateCoding.decode(JSONValue.self, record.line())) == [])
@@ -562,6 +585,7 @@ import Testing
         newer.restoring = RestoreRecord(id: "a", backup: "b", from: "c")
         newer.begunPlan = "a"
         newer.issuers = IssuerRecord()
+        newer.formerHosts = try Self.stateWithFormerHost().formerHosts
         newer.desired.spec.images = [ImageSpec(name: "docker.io/library/web:1", sha256: "00")]
         newer.desired.spec.registries = [
             RegistrySpec(
@@ -574,11 +598,13 @@ import Testing
             .union(keys(StateCoding.decode(JSONValue.self, Self.rollingRecord().line())))
             .union(keys(StateCoding.decode(JSONValue.self, Self.restoringRecord().line())))
             .union(keys(StateCoding.decode(JSONValue.self, Self.begunRecord.line())))
+            .union(keys(StateCoding.decode(JSONValue.self, Self.hostLeftRecord().line())))
             .union(records.reduce(into: Set<String>()) { $0.formUnion(keys(try StateCoding.decode(JSONValue.self, $1.line()))) })
         let schemas = named(StateJSONSchema.document).union(named(StateJSONSchema.journalLine))
         var lab = try Self.stateOnHosts()
         lab.desired.spec.cloud.hosts?.floatingAddress = Fixtures.address("10.0.0.10")
         lab.desired.spec.cloud.hosts?.vrrpRouterID = 7
+        lab.desired.spec.cloud.hosts?.firewall = true
         lab.desired.spec.cloud.hosts?.loadBalancerAddresses = IPv4Range("10.0.0.240/28")
         lab.desired.spec.cloud.hosts?.tunnel.encryption = .wireguard
         lab.desired.spec.backups = BackupSpec(store: "s3://all")

@@ -2,7 +2,7 @@
 # Makes this host a machine of a cluster: the receipt, then the originals, then the packages. Each part is done once, so a run that was
 # killed goes on. Ends with 77, and prints the receipt, where the host is somebody else's.
 # Environment: RECEIPT; TAGS, those of the cluster's network; MISSING, a script that names the programs that the host lacks;
-# ENCRYPTION, not empty if the tunnel needs a key, whose public half is printed.
+# ENCRYPTION, not empty if the tunnel needs a key, whose public half is printed; CLEANER, the script that cleans the host.
 lock
 if [ -e "$receipt" ] && ! is_ours; then
     cat "$receipt"
@@ -30,6 +30,7 @@ if [ ! -d "$before" ]; then
     sync "$kept"
 fi
 put "$kept/tags.json" 600 "$TAGS"
+put_mark "$CLEANER"
 rm -f "$kept/stopped"
 
 install_missing

@@ -6,6 +6,7 @@ umask 022
 cd /
 receipt=/etc/slipway/host.json
 kept=/var/lib/slipway-host
+cleaner=/usr/local/sbin/slipway-clean-host
 
 # The script of a run that was killed may still be at work. A lock on a folder that every host has leaves no file behind.
 lock() {
@@ -14,6 +15,9 @@ lock() {
 }
 
 is_ours() { grep -qsF "\"token\":\"$TOKEN\"" "$receipt"; }
+
+# The mark is beside the node's data, and tells that the data is there even if the claim file is gone.
+is_marked() { [ ! -e "$receipt" ] && grep -qsxF -- "$TOKEN" "$kept/mark"; }
 
 # Ends with 77 where the host is no longer the machine that the caller means.
 lock_ours() {
@@ -37,6 +41,12 @@ put() {
     mv -fT "$1.new" "$1"
     sync "${1%/*}"
     changed="$changed $1"
+}
+
+# put_mark SCRIPT: marks the disk, and installs the script with which the owner can clean the host.
+put_mark() {
+    put "$cleaner" 755 "$1"
+    put "$kept/mark" 644 "$TOKEN"
 }
 
 mount_points() { cut -d ' ' -f 5 /proc/self/mountinfo; }

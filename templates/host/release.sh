@@ -4,7 +4,7 @@
 # Every part can be repeated, and the receipt goes last. A host that is not the machine of TOKEN is left alone.
 # Environment: NETWORK_UNITS; ROLE; POD_RANGE, that of this machine's pods; OTHER_NETWORK, not empty where an add-on connects the pods.
 lock
-is_ours || exit 0
+is_ours || is_marked || exit 0
 checksums=/etc/slipway/content.sha256
 pending=/etc/slipway/changed
 
@@ -329,6 +329,6 @@ fi
 [ ! -d "$before.old" ] || rm -rf /etc/slipway/content.* /etc/slipway/changed /etc/slipway/originals /etc/slipway/etcd-* /etc/slipway/recovery* /etc/slipway/proxy.env*
 [ ! -e "$kept/report" ] || awk '!seen[$0]++' "$kept/report"
 rm -rf "$kept"
-rm -f "$receipt" "$receipt.new"
+rm -f "$receipt" "$receipt.new" "$cleaner" "$cleaner.new"
 rmdir /etc/slipway 2>/dev/null || :
 sync /etc

@@ -2,6 +2,8 @@
 # Prints whose this host is, a line for each fact. Changes nothing. It is cheap, as every look at a cluster runs it on every host.
 say() { if [ -e "$2" ] && read -r line <"$2"; then printf '%s %s\n' "$1" "$line"; fi; }
 say receipt "$receipt"
+say mark "$kept/mark"
+[ ! -x "$cleaner" ] || echo "cleaner $(sha256sum <"$cleaner" | cut -d ' ' -f 1)"
 say tags "$kept/tags.json"
 say peers "$kept/digest"
 # Environment: OWN_FILES and OWN_UNITS, those that come with a table of peers.

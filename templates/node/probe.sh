@@ -11,6 +11,7 @@
 #   DNS_SERVICE  the address of the DNS Service
 #   DNS_PODS     the addresses of this machine's DNS pods. Both get DNS_QUERY; ROOT_QUERY goes to OUTSIDE_DNS
 #   API_URL      the API's address in users' kubeconfigs
+#   API_NAME     a name or address at which only the machines in CONTROL_PLANE may answer
 #   FLOATING     an address that only one machine may hold
 #   WATCHED      names or patterns of the units that must not keep restarting. Their drop-ins are listed
 #   UNITS        UNIT,PORT for each control plane component
@@ -237,6 +238,29 @@ test_api_url() {
     echo "api-url failed"
 }
 
+# presents ADDRESS NAME: ends with 0 if the API server there has this cluster's certificate for the name, and with 60 if it has another.
+presents() {
+    curl --silent --noproxy '*' --connect-timeout 2 --max-time 4 --output /dev/null --cacert /etc/kubernetes/pki/ca.crt \
+        --connect-to "::$1:6443" "https://$2:6443/livez"
+}
+
+# Removed hosts keep valid certificates, and may have an etcd of their own. Each certificate also names its machine.
+test_api_server_at() {
+    presents "$1" kubernetes || return 0
+    for machine in $CONTROL_PLANE; do
+        presents "$1" "$machine"
+        [ $? = 60 ] || return 0
+    done
+    echo "foreign-api $1"
+}
+
+test_api_name() {
+    for address in $(timeout 3 getent ahostsv4 "$API_NAME" | awk '!seen[$1]++ { print $1 }' | head -n 8); do
+        test_api_server_at "$address" &
+    done
+    wait
+}
+
 # A unit keeps restarting if it did so five times in 15 minutes, and hasn't yet outlived those runs. systemd's counter has no times.
 test_restarts() {
     [ "$restarts" -ge 5 ] || return 0
@@ -299,6 +323,7 @@ for server in $DNS_PODS; do echo "dns $server $(response_code "$server" "$DNS_QU
 [ -z "$DNS_SERVICE" ] || as_pod test_dns_service &
 [ -z "$API_SERVICE" ] || as_pod test_service &
 [ -z "$API_URL" ] || test_api_url &
+[ -z "$API_NAME" ] || test_api_name &
 [ -z "$WATCHED" ] || test_watched_units &
 [ -z "$PEERS" ] || with_fields test_uplink "${PEERS%% *}" &
 [ -z "$PROXY" ] || test_proxy &

@@ -33,7 +33,7 @@ struct Slipway: AsyncParsableCommand {
                     Upgrade.self, Patch.self,
                     Rotate.self,
                     Reconcile.self, Serve.self,
-                    Stop.self, Start.self, Backup.self, Restore.self, Delete.self, Import.self,
+                    Stop.self, Start.self, Backup.self, Restore.self, Delete.self, Clean.self, Import.self,
                 ]),
             CommandGroup(
                 name: "Inspect",

@@ -11,7 +11,6 @@ struct HostRules {
     static let clockLimit = 60.0
     /// The minimum memory. A 2 GB host reports less than that, because the kernel reserves some.
     static let minMemoryMiB = 1700
-    static let minDiskMiB = 10 << 10
     /// Packages that start services on installation, so the host's owner must install them.
     private static let servicePackages: Set<String> = ["containerd", "etcd-server"]
 
@@ -25,7 +24,7 @@ struct HostRules {
     var findings: [Finding] {
         let all: [[Finding]] = [
             system, owner, address, ports, ranges, clock, resolver, sharedRules, firewalld, firewall, modules, packetQueue, cgroups,
-            packages, versions, size, disk,
+            packages, versions, size, folders,
         ]
         return all.flatMap(\.self)
     }
@@ -133,11 +132,17 @@ struct HostRules {
     }
 
     private var resolver: [Finding] {
-        facts.lines.all("resolver").map { path in
+        let loopback = facts.lines.all("resolver").map { path in
             Finding(
                 .warning, "system", "\(path) has only name servers on loopback addresses, which pods cannot reach",
                 remedy: "add a name server at another address")
         }
+        let missing = facts.lines.all("no-resolver").map { path in
+            Finding(
+                inventory.forwardsDNS ? .error : .warning, "system", "\(path) lists no name server, and CoreDNS doesn't start without one",
+                remedy: "configure a name server on the host; in a network without one, any address that pods can reach will do")
+        }
+        return loopback + missing
     }
 
     /// Conflicts with the owner's nftables rules. iptables stores a node's rules in nftables too.
@@ -279,7 +284,12 @@ struct HostRules {
             + lack("memory", Self.minMemoryMiB, "MiB of memory")
     }
 
-    private var disk: [Finding] { lack("disk", Self.minDiskMiB, "MiB free in /var/lib") }
+    private var folders: [Finding] {
+        let rows = facts.lines.rows("folder")
+        return NodeFolder.all(on: role, network: inventory.network).flatMap { folder in
+            folder.findings(rows.first { $0.first == folder.path } ?? [])
+        }
+    }
 
     private func lack(_ key: Substring, _ least: Int, _ unit: String) -> [Finding] {
         guard let found = facts.lines.number(key), found < least else { return [] }
@@ -289,7 +299,11 @@ struct HostRules {
 
 extension HostReport.Finding {
     static func owned(_ claimFile: HostClaimFile) -> Self {
-        Self(.error, "owner", claimFile.owner, remedy: "remove it from that cluster first, or use another host")
+        let cluster = claimFile.cluster
+        return Self(
+            .error, "owner", claimFile.owner,
+            remedy: "remove it from that cluster first, or use another host; if the cluster is yours and its store is lost: "
+                + "\(slipway: "update cluster \(cluster.name) --recover --uid \(cluster.uid) -f FILE")")
     }
 
     /// Creates the finding for a host that can't be inspected.

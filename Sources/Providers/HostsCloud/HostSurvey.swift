@@ -5,6 +5,8 @@ import Foundation
 /// The facts that every observation of a cluster reads from a host (`templates/host/survey.sh`).
 struct HostSurvey: Sendable, Equatable {
     static let readingClaimFile = "reading its claim file"
+    /// The units that show whether a host still takes part in a cluster.
+    static let nodeUnits = [NodeService.apiserver, .etcd, .kubelet].map(\.unit)
     /// A control plane host prints about 100 bytes for each host of the cluster.
     private static let maximumBytes = 2 << 20
 
@@ -20,6 +22,10 @@ struct HostSurvey: Sendable, Equatable {
 
     /// The claim file, or nil if the host is unclaimed.
     var claimFile: HostClaimFile?
+    /// The token of the machine whose data is on the disk. Nil if there is none, or if an older Slipway claimed the host.
+    var mark: String?
+    /// The checksum of the host's cleanup script.
+    var cleanerChecksum: String?
     var tags: NetworkTags?
     /// Digest of the host's peer table and the scripts that apply it.
     var peersDigest: String?
@@ -39,6 +45,15 @@ struct HostSurvey: Sendable, Equatable {
 
     var architecture: Architecture? { ["x86_64": Architecture.amd64, "aarch64": .arm64][processor] }
 
+    /// Whether any of a node's services may be running. A host without a table of peers doesn't report them.
+    var runsNode: Bool {
+        guard let states = installation?.states else { return !isStopped }
+        return Self.nodeUnits.contains { !["inactive", "failed"].contains(states[$0] ?? "inactive") }
+    }
+
+    /// Returns whether the disk has the data of the machine with this token.
+    func hasData(ofMachine token: String) -> Bool { (claimFile?.token ?? mark) == token }
+
     /// - Throws: `.refused` if the claim file is unreadable, since such a host is neither free nor identifiable.
     init(_ output: String) throws {
         guard output.utf8.count <= Self.maximumBytes else {
@@ -54,6 +69,7 @@ struct HostSurvey: Sendable, Equatable {
             }
         }
         tags = facts.first("tags").flatMap { try? JSONDecoder().decode(NetworkTags.self, from: Data($0.utf8)) }
+        (mark, cleanerChecksum) = (facts.first("mark"), facts.first("cleaner"))
         peersDigest = facts.first("peers")
         if facts.first("installed") != nil {
             var found = Installation(executables: Set(facts.all("executable")))

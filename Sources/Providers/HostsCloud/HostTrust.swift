@@ -71,7 +71,7 @@ struct HostTrust {
             }
             // With a state, both are leftovers that an update cleans.
             guard other.role == .worker, inventory.cluster == nil else { continue }
-            let edits = [other, worker].map { "for \($0.loginAddress), \(inventory.removalAdvice(forHostAt: $0.loginAddress))" }
+            let edits = [other, worker].map { "for \($0.loginAddress), \(inventory.removal.advice(for: [$0.loginAddress]))" }
             throw SlipwayError(
                 .refused, at: Address(.machine, worker.name), doing: "checking who owns the hosts",
                 cause: "\(other.loginAddress) and \(worker.loginAddress) both report that they are this machine",

@@ -22,6 +22,7 @@ extension HostsCloud {
                 let script = "perl -e \(Self.listener.shellQuoted) </dev/null >/dev/null 2>&1"
                 isListening = try await attempt(script, on: host, timeout: Self.responseTimeout).exitStatus == 0
             }
+            try await requireAccessToAPI(on: host)
             try await checkRoute(to: host, isListening: isListening)
             return nil
         } catch let error as SlipwayError {
@@ -42,6 +43,24 @@ extension HostsCloud {
             }
         }
         if let refusal { throw refusal }
+    }
+
+    /// Throws if the hosts' firewall would keep this computer from reaching the API. A tunnel ends on the host itself.
+    func requireAccessToAPI(on host: HostSpec) async throws {
+        guard inventory.closesPorts, !inventory.apiSources.isEmpty else { return }
+        let endpoint = try await logins.login(to: host, claimedKey: claimedKey(of: host), timeout: Self.responseTimeout)
+        guard !endpoint.needsTunnel else { return }
+        // sudo would drop the variable.
+        let script = HostScript(.provider, #"echo "${SSH_CONNECTION%% *}""#)
+        let output = try await logins.ssh.run(script, on: endpoint, timeout: Self.responseTimeout).text
+        guard let own = IPv4Address(String(output.prefix { !$0.isNewline })), !inventory.apiSources.contains(where: { $0.contains(own) }),
+            !allHosts.values.contains(where: { $0.address == own || $0.clusterAddress == own }),
+            !members.values.contains(where: { $0.address == own })
+        else { return }
+        throw SlipwayError(
+            .refused, at: Address(.host, "\(host.address)"), doing: "checking who may reach the API",
+            cause: "this computer connects from \(own), which spec.access.api doesn't include, so it couldn't reach the API",
+            hint: "add \(own)/32 to spec.access.api")
     }
 
     private func checkRoute(to host: HostSpec, isListening: Bool) async throws {

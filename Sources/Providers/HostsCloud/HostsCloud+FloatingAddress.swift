@@ -8,7 +8,8 @@ extension HostsCloud {
         guard let floating = inventory.settings.floatingAddress else { return [:] }
         let holders = members.values.map(\.host.address).filter { (try? surveys[$0]?.get())?.addresses.contains(floating) == true }.sorted()
         // A member that didn't respond may be the one that answers the ping.
-        let mayBeHeld = !holders.isEmpty || members.values.contains { (try? surveys[$0.host.address]?.get()) == nil }
+        let mayBeHeld =
+            isHeldByRemovedHost(floating) || !holders.isEmpty || members.values.contains { (try? surveys[$0.host.address]?.get()) == nil }
         // A device that ignores pings still answers ARP.
         let script = """
             ip -4 route show match \(floating) | grep -v ' via ' | grep -qv '^default' || { echo distant; exit 0; }
@@ -32,7 +33,9 @@ extension HostsCloud {
             } else if lines.first("used") != nil {
                 findings[host] = HostReport.Finding(
                     .error, "address", "another device on its LAN uses the floating address \(floating)",
-                    remedy: "set \(field) to a free address")
+                    remedy: "set \(field) to a free address"
+                        + (inventory.cluster == nil
+                            ? "" : "; if that is a removed host, turn it off, or run slipway-clean-host --yes on it"))
             } else if holders.count > 1, holders.dropFirst().contains(host) {
                 findings[host] = HostReport.Finding(
                     .warning, "firewall", "it holds the floating address \(floating), and so does \(holders[0])",
@@ -40,6 +43,15 @@ extension HostsCloud {
             }
         }
         return findings
+    }
+
+    /// The plan cleans such a host before it does anything else.
+    private func isHeldByRemovedHost(_ floating: IPv4Address) -> Bool {
+        guard let cluster = inventory.cluster else { return false }
+        let tokens = Set(removed.keys.map(cluster.token(of:)))
+        return surveys.values.compactMap { try? $0.get() }.contains { survey in
+            survey.addresses.contains(floating) && (survey.claimFile?.cluster == cluster || survey.mark.map(tokens.contains) == true)
+        }
     }
 
     /// Tests VRRP between the control plane's hosts, if one of them doesn't compete for the floating address yet.

@@ -21,9 +21,11 @@ extension HostsCloud {
                 try await newClaimFile(for: request, on: host, found)
             }
         let tags = initialTags(for: request)
+        let release = HostRelease(design, of: request.cluster, network: inventory.network)
         let values = [
             ("RECEIPT", try claimFile.line), ("TAGS", try tags.line),
             ("MISSING", inventory.toolsCheck(request.toolsCheck, for: design.role)), ("ENCRYPTION", inventory.usesWireGuard ? "yes" : ""),
+            ("CLEANER", release.script),
         ]
         let result = try await attempt(
             HostTemplates.claimScript, on: host, token: claimFile.token, NodeFootprint(design.role).environment + values,
@@ -37,6 +39,7 @@ extension HostsCloud {
             survey.tags = tags
             survey.wireGuardKey = HostLines(result.text).first("wireguard-key").flatMap(WireGuardKey.init)
         }
+        trackMark(of: release, on: host)
         if members[design.name]?.address == nil || found.claimFile == nil { newMembers.insert(design.name) }
         members[design.name] = HostInventory.Member(
             design: design, host: host, address: claimFile.address, hostKey: claimFile.tags[Tag.hostKey])
@@ -57,52 +60,6 @@ extension HostsCloud {
             cluster: request.cluster, machine: request.name, token: request.cluster.token(of: request.name),
             role: request.role,
             zone: request.zone, address: rules.clusterAddress ?? host.address, since: Date().formatted(.iso8601), tags: tags)
-    }
-
-    /// Releases the host and reports how it differs from its state before the claim.
-    public func deleteMachine(_ cluster: ClusterIdentity, name: String) async throws {
-        guard let host = try await host(of: name, in: cluster) else { return }
-        if try await answers(host, as: name, in: cluster, doing: "giving the host back"),
-            let claimFile = claimFile(on: host, of: name, in: cluster)
-        {
-            try await release(host, claimFile)
-        } else if case .failure(let error)? = surveys[host.address] {
-            say(
-                "\(host.address) does not answer (\(error.cause)), and keeps what \(name) has put on it. If it comes back, "
-                    + (inventory.forgetsUnreachableHosts
-                        ? "clean it with: \(slipway: "delete cluster \(cluster.name) -f FILE --uid \(cluster.uid) --yes")"
-                        : "list it again: the next update cleans it"))
-        }
-        members[name] = nil
-        unrouted.remove(name)
-    }
-
-    private func release(_ host: HostSpec, _ claimFile: HostClaimFile) async throws {
-        let network = [("POD_RANGE", claimFile.tags[Tag.podCIDR] ?? ""), ("OTHER_NETWORK", inventory.network.connectsPods ? "" : "yes")]
-        let values = NodeFootprint(claimFile.role).environment + network
-        do {
-            let output = try await run(
-                HostTemplates.releaseScript, on: host, token: claimFile.token, values, doing: "giving the host back", timeout: .seconds(280)
-            )
-            say("\(Self.comparison(HostLines(output), of: host))")
-        } catch let error as SlipwayError where inventory.forgetsUnreachableHosts && error.retry == .permanent {
-            say("\(host.address) keeps some of what \(claimFile.machine) has put on it: \(error.cause)")
-        }
-        amendSurvey(of: host) { survey in (survey.claimFile, survey.tags, survey.peersDigest, survey.isStopped) = (nil, nil, nil, false) }
-    }
-
-    static func comparison(_ lines: HostLines, of host: HostSpec) -> String {
-        let kinds = [("changed: ", lines.all("changed")), ("new: ", lines.all("new")), ("gone: ", lines.all("gone"))]
-        var parts = kinds.filter { !$1.isEmpty }.map { title, things in
-            title + things.prefix(20).joined(separator: ", ") + (things.count > 20 ? ", and \(things.count - 20) more" : "")
-        }
-        let packages = lines.all("package")
-        if !packages.isEmpty { parts.append("packages stay: apt-get purge --autoremove \(packages.joined(separator: " "))") }
-        guard lines.first("unknown") == nil else {
-            return "\(host.address) is given back, but its originals in /var/lib/slipway-host were gone, so none were restored"
-                + parts.map { "; \($0)" }.joined()
-        }
-        return "\(host.address) is given back" + (parts.isEmpty ? " as it was" : ". Since its claim, " + parts.joined(separator: "; "))
     }
 
     /// Stops Kubernetes and its pods, and keeps them stopped across reboots. The host stays on, since Slipway couldn't power it on again.
@@ -151,14 +108,13 @@ extension HostsCloud {
     /// Surveys the host now and returns true if it responds.
     /// - Returns: false if the host is unreachable and the user has given up on it.
     /// - Throws: `.unreachable` for any other unreachable host.
-    private func answers(_ host: HostSpec, as name: String, in cluster: ClusterIdentity, doing: String) async throws -> Bool {
+    func answers(_ host: HostSpec, as name: String, in cluster: ClusterIdentity, doing: String) async throws -> Bool {
         try await survey([host])
         guard case .failure(let error)? = surveys[host.address] else { return true }
         guard !isAbandoned(host) else { return false }
         throw SlipwayError(
             .unreachable, at: Address(.machine, name), doing: doing, cause: error.cause,
             hint: (error.hint.map { "\($0); " } ?? "")
-                + "if \(host.address) is gone for good, \(inventory.removalAdvice(forHostAt: host.address))"
-                + ", or delete the cluster with --forget-machines")
+                + "\(inventory.removal.adviceIfGone([host.address])), or delete the cluster with --forget-machines")
     }
 }

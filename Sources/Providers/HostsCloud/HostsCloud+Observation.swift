@@ -10,7 +10,7 @@ extension HostsCloud {
         if inventory.requiresAllResponses, let (address, error) = unreachableHosts.min(by: { $0.key < $1.key }) {
             throw SlipwayError(
                 .unreachable, at: Address(.host, "\(address)"), doing: "checking who owns it", cause: error.cause,
-                hint: (error.hint.map { "\($0); " } ?? "") + "if the host is gone for good, \(inventory.removalAdvice(forHostAt: address))")
+                hint: (error.hint.map { "\($0); " } ?? "") + "\(inventory.removal.adviceIfGone(Array(unreachableHosts.keys)))")
         }
         try reportRefusedLogins()
         for host in impostors.sorted() where (try? surveys[host]?.get().claimFile?.cluster) == cluster {
@@ -71,9 +71,11 @@ extension HostsCloud {
 
     // MARK: Surveys
 
-    /// The spec's hosts, plus the hosts of machines that were removed from the spec.
-    private var allHosts: [IPv4Address: HostSpec] {
-        members.values.reduce(into: inventory.listed) { all, member in all[member.host.address] = all[member.host.address] ?? member.host }
+    /// The spec's hosts, plus those that were removed from the spec and not cleaned yet.
+    var allHosts: [IPv4Address: HostSpec] {
+        [members, removed].flatMap(\.values).reduce(into: inventory.listed) { all, member in
+            all[member.host.address] = all[member.host.address] ?? member.host
+        }
     }
 
     var unreachableHosts: [IPv4Address: SlipwayError] {
@@ -137,17 +139,20 @@ extension HostsCloud {
         for member in members.values where silent[member.host.address] != nil {
             records[member.design.name] = record(ofSilent: member, in: cluster)
         }
-        guard !records.isEmpty else { return CloudObservation() }
+        for name in removed.keys { records[name] = nil }
+        var observation = CloudObservation()
+        observation.hostConditions = hostConditions(in: cluster).nilIfEmpty
+        guard !records.isEmpty else { return observation }
         let peers = peersStatus(of: cluster)
         let machines = records.values.sorted { $0.name < $1.name }
         // The network is the cluster's even while no control plane host is there to keep its tags.
         let tags = mergedTags(of: cluster).tags.merging([Tag.clusterUID: cluster.uid]) { stored, _ in stored }
-        return CloudObservation(
-            network: CloudObservation.Network(
-                record: network(of: cluster), isUp: true, tags: tags, parts: [HostsCloudSpec.peersPart: peers]),
-            machines: machines,
-            routes: Dictionary(routed.map { ("\($0.design.podCIDR)", $0.design.name) }, uniquingKeysWith: max),
-            endpointMachines: machines.filter { $0.role == .controlPlane }.map(\.name))
+        observation.network = CloudObservation.Network(
+            record: network(of: cluster), isUp: true, tags: tags, parts: [HostsCloudSpec.peersPart: peers])
+        observation.machines = machines
+        observation.routes = Dictionary(routed.map { ("\($0.design.podCIDR)", $0.design.name) }, uniquingKeysWith: max)
+        observation.endpointMachines = machines.filter { $0.role == .controlPlane }.map(\.name)
+        return observation
     }
 
     /// Returns true if the user has declared an unreachable host gone. Removing it from the spec doesn't count if it responded in this run,
@@ -155,8 +160,12 @@ extension HostsCloud {
     func isAbandoned(_ host: HostSpec) -> Bool {
         guard case .failure(let error)? = surveys[host.address] else { return false }
         if inventory.forgetsUnreachableHosts { return true }
-        return inventory.listed[host.address] == nil && !responsiveHosts.contains(host.address)
-            && ![HostLogins.becomingRoot, HostSurvey.readingClaimFile].contains(error.doing)
+        return inventory.listed[host.address] == nil && !responsiveHosts.contains(host.address) && !Self.isBehindLogin(error)
+    }
+
+    /// Returns whether a survey failed after the host had accepted the login.
+    static func isBehindLogin(_ error: SlipwayError) -> Bool {
+        [HostLogins.becomingRoot, HostSurvey.readingClaimFile].contains(error.doing)
     }
 
     /// Returns the record of an unreachable machine. It counts as lost only once the user removes its host from the spec. Even then a

@@ -22,8 +22,9 @@ extension HostsCloud: HostChecking {
             return try await requireUsable(of: counts.flatMap { (spec.spec.hosts(of: $0) ?? []).prefix($1) }, in: spec)
         }
         let claimed = members.values.filter { $0.address != nil }.sorted { $0.design.name < $1.design.name }
-        try await survey(claimed.map(\.host))
-        preflighted = (hosts: Set(claimed.map(\.host.address)), until: ContinuousClock.now + Self.responseTimeout)
+        // A removed host that has come back may hold the floating address.
+        try await survey(Array(allHosts.values))
+        preflighted = (hosts: Set(allHosts.keys), until: ContinuousClock.now + Self.responseTimeout)
         let silent = unreachableHosts
         let errors = claimed.filter { inventory.listed[$0.host.address] != nil }.compactMap { silent[$0.host.address] }
         // A changed host key, a wrong password or a refused login is not an outage and won't clear by itself.
@@ -44,6 +45,7 @@ extension HostsCloud: HostChecking {
         try await checkMoves(of: claimed, in: spec.spec)
         let controlPlane = claimed.filter { $0.design.role == .controlPlane && silent[$0.host.address] == nil }.map(\.host)
         try await requireForwarding(on: controlPlane)
+        if let host = controlPlane.first { try await requireAccessToAPI(on: host) }
         try await requireFloatingAddress(on: controlPlane)
     }
 
@@ -82,7 +84,7 @@ extension HostsCloud: HostChecking {
     }
 
     public func check(_ cluster: Cluster) async throws -> HostReport {
-        try await survey(members.values.map(\.host))
+        try await survey(Array(allHosts.values))
         return try await check(cluster.spec) { _ in true }
     }
 
@@ -135,6 +137,15 @@ extension HostsCloud: HostChecking {
                 if claimFile.cluster == inventory.cluster { line.report.machine = claimFile.machine }
                 return line
             }
+            if let cluster = inventory.cluster, survey.mark != nil,
+                let name = [members, removed].flatMap(\.keys).first(where: { hasData(of: $0, in: cluster, on: line.host) })
+            {
+                line.report.findings = [
+                    HostReport.Finding(
+                        .warning, "owner", "it has the data of \(name), but no claim file", remedy: "the next update cleans it")
+                ]
+                return line
+            }
             let tools = inventory.toolsCheck(RequiredTools.check(for: line.role, version: version, sharesAPIAddress: false), for: line.role)
             let facts = try await inspect(line.host, survey, tools: tools)
             let rules = HostRules(host: line.host, role: line.role, inventory: inventory, facts: facts, architecture: architecture)
@@ -167,7 +178,8 @@ extension HostsCloud: HostChecking {
     func inspect(_ host: HostSpec, _ survey: HostSurvey, tools: String) async throws -> HostInspection {
         let script = HostTemplates.inspectScript + "sh -c \"$MISSING\" | sed 's/^/missing /'"
         let asked = Date().timeIntervalSince1970
-        let values = [("MISSING", tools), ("POLICIES", inventory.enforcesNetworkPolicies ? "yes" : "")]
+        let folders = NodeFolder.all(on: .controlPlane, network: inventory.network).map(\.path).joined(separator: " ")
+        let values = [("MISSING", tools), ("POLICIES", inventory.enforcesNetworkPolicies ? "yes" : ""), ("FOLDERS", folders)]
         let output = try await run(script, on: host, values, doing: "inspecting it")
         return HostInspection(output, survey: survey, asked: asked...max(asked, Date().timeIntervalSince1970))
     }
@@ -218,9 +230,10 @@ extension HostsCloud: HostChecking {
             peers: peers, tunnel: inventory.network.connectsPods ? inventory.settings.tunnel : nil,
             isTunnelFixed: peers.contains { !$0.isNew })
         let listening = try await peers.filter { !$0.isNew }.concurrentMap(atOnce: Self.atOnce) { peer in
-            let ports = try? await self.attempt(
-                "ss -Hltn | awk '{ sub(/.*:/, \"\", $4); print $4 }'", on: peer.host, timeout: Self.responseTimeout)
-            return (peer.address, Set((ports?.text ?? "").split(separator: "\n").compactMap { Int($0) }))
+            let script = "ss -Hltn | awk '{ sub(/.*:/, \"\", $4); print \"open\", $4 }'\n\(HostFirewall.closedPortsScript)"
+            let lines = HostLines((try? await self.attempt(script, on: peer.host, timeout: Self.responseTimeout))?.text ?? "")
+            let closed = (lines.first("closed") ?? "").split(separator: ",").compactMap { Int($0) }
+            return (peer.address, Set(lines.all("open").compactMap { Int($0) }).subtracting(closed))
         }
         let ports = Dictionary(listening, uniquingKeysWith: { first, _ in first })
         // Run all probes at once, because each host listens only while its own probe runs.

@@ -16,6 +16,8 @@ public actor HostsCloud: CloudWithDefaults {
 
     /// The state's machines, updated with later claims and releases.
     var members: [String: HostInventory.Member]
+    /// The hosts that were removed and not cleaned yet, updated in the same way.
+    var removed: [String: HostInventory.Member]
     /// The host keys that the members were claimed with.
     var claimedKeys: [IPv4Address: String] = [:]
     /// Each host's latest survey, by login address, as far as `HostTrust` admits it.
@@ -53,6 +55,12 @@ public actor HostsCloud: CloudWithDefaults {
         self.logins = logins
         self.say = say
         members = inventory.members
+        // Whoever has the address now, only the removed host itself gets a login.
+        removed = inventory.removed.mapValues { member in
+            var member = member
+            member.host.hostKey = member.hostKey
+            return member
+        }
         for member in inventory.members.values where member.address != nil {
             if let key = member.hostKey { claimedKeys[member.host.address] = key }
         }

@@ -5,7 +5,7 @@ import ClusterModel
 struct NodeFootprint {
     private static let networkUnits = [
         "slipway-pod-tunnel.timer", "slipway-pod-tunnel.service", "slipway-api-proxy.socket", "slipway-api-proxy.service",
-        FloatingAddress.unit,
+        FloatingAddress.unit, HostFirewall.unit,
     ]
 
     /// The name sorts after the host's own files, so its values win.

@@ -51,7 +51,7 @@ struct PeerKeys {
     }
 
     private mutating func refuse(_ member: HostInventory.Member, _ cause: String) {
-        let removal = inventory.removalAdvice(forHostAt: member.host.address)
+        let removal = inventory.removal.advice(for: [member.host.address])
         refusals.append("\(member.design.name) \(cause); for a new key on \(member.host.address), \(removal), update, and list it again")
     }
 }

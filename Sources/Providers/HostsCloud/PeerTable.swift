@@ -3,7 +3,7 @@ import ClusterModel
 import Crypto
 import Templates
 
-/// The table of peers on each host, and the units that set up the pod tunnel and the API proxy from it.
+/// The table of peers on each host, and the units that set up the pod tunnel, the API proxy and the firewall from it.
 struct PeerTable: Sendable {
     private static let folder = "/var/lib/slipway-host"
     private static let tablePath = "\(folder)/peers"
@@ -12,8 +12,8 @@ struct PeerTable: Sendable {
 
     private let cluster: ClusterIdentity
     private let inventory: HostInventory
-    private let text: String
-    private let checksum: String
+    /// The files that grow with the cluster. They are the same on all hosts, so their checksums are computed once.
+    private let lists: [(file: File, checksum: String)]
     /// Digest of everything that is identical on all hosts.
     private let shared: String
 
@@ -22,12 +22,14 @@ struct PeerTable: Sendable {
     init(_ members: [HostInventory.Member], keys: [String: WireGuardKey] = [:], of cluster: ClusterIdentity, inventory: HostInventory) {
         self.cluster = cluster
         self.inventory = inventory
-        text = members.sorted { $0.design.podCIDR.base < $1.design.podCIDR.base }.compactMap { member in
+        let text = members.sorted { $0.design.podCIDR.base < $1.design.podCIDR.base }.compactMap { member in
             let key = keys[member.design.name].map { " \($0.base64)" } ?? ""
             return member.address.map { "\(member.design.podCIDR) \($0) \(member.design.role.rawValue)\(key)" }
         }.joined(separator: "\n")
-        checksum = Self.checksum(of: text)
-        shared = Self.digest([text] + ([Self.kernelSettings] + Self.tunnelFiles + Self.proxyFiles).map(\.text))
+        var files: [File] = [(Self.tablePath, "644", text)]
+        if inventory.closesPorts { files.append((HostFirewall.membersPath, "644", HostFirewall.addresses(of: members))) }
+        lists = files.map { ($0, Self.checksum(of: $0.text)) }
+        shared = Self.digest((files + [Self.kernelSettings] + Self.tunnelFiles + Self.proxyFiles).map(\.text))
     }
 
     typealias File = (path: String, mode: String, text: String)
@@ -64,13 +66,17 @@ struct PeerTable: Sendable {
 
     /// Returns the digest that the host reports once `script(for:)` has completed.
     func digest(for member: HostInventory.Member) -> String {
-        Self.digest(
-            [shared, settings(of: member)] + (FloatingAddress(on: member, of: cluster, inventory: inventory).map { [$0.script] } ?? []))
+        let floating: [String] = FloatingAddress(on: member, of: cluster, inventory: inventory).map { [$0.script] } ?? []
+        return Self.digest([shared, settings(of: member)] + floating + firewallFiles(of: member).map(\.text))
     }
 
-    /// Returns the member's files, except the table and those of the floating address.
+    private func firewallFiles(of member: HostInventory.Member) -> [File] {
+        HostFirewall(on: member.design.role, inventory: inventory)?.files ?? []
+    }
+
+    /// Returns the member's files, except the lists and those of the floating address.
     private func files(of member: HostInventory.Member) -> [File] {
-        [(Self.settingsPath, "644", settings(of: member)), Self.kernelSettings]
+        [(Self.settingsPath, "644", settings(of: member)), Self.kernelSettings] + firewallFiles(of: member)
             + (inventory.network.connectsPods ? Self.tunnelFiles : []) + (member.design.role == .worker ? Self.proxyFiles : [])
     }
 
@@ -85,15 +91,15 @@ struct PeerTable: Sendable {
 
     /// Returns a script that updates a host. A running proxy isn't restarted, since it rereads the table when it needs another API server.
     func script(for member: HostInventory.Member) -> String {
-        let files: [File] = [(Self.tablePath, "644", text)] + files(of: member)
+        let files: [File] = lists.map(\.file) + files(of: member)
         let lasting = Self.lastingUnits(among: files)
         // A missing digest means that an earlier run was interrupted, and systemd may not have loaded the units.
         var lines = ["lock_ours", "[ -e \"$kept/digest\" ] || changed=\(NodePaths.units)", "rm -f \"$kept/digest\""]
         lines += files.map { Self.putCommand($0.path, $0.mode, $0.text) }
         lines.append("case $changed in *\(NodePaths.units)*) systemctl daemon-reload ;; esac")
         if !lasting.isEmpty { lines.append("systemctl enable --quiet --no-reload --now \(lasting.shellWords)") }
-        if inventory.network.connectsPods {
-            let unit = Self.tunnelService
+        if !inventory.closesPorts { lines.append(HostFirewall.removalScript) }
+        for unit in (inventory.closesPorts ? [HostFirewall.unit] : []) + (inventory.network.connectsPods ? [Self.tunnelService] : []) {
             lines.append("systemctl enable --quiet --no-reload \(unit)")
             lines.append("systemctl restart \(unit) || { journalctl --unit \(unit) --lines 5 --output cat >&2; exit 1; }")
         }
@@ -111,9 +117,10 @@ struct PeerTable: Sendable {
 extension PeerTable {
     /// Variables that tell the survey which files and units to report.
     static let surveyEnvironment: [(String, String)] = {
-        let files: [File] = [kernelSettings] + tunnelFiles + proxyFiles + FloatingAddress.files(settings: "")
-        let paths: [String] = [tablePath, settingsPath] + files.map(\.path)
-        let units: [String] = files.compactMap(unit) + [NodeService.apiserver.unit]
+        let files: [File] =
+            [kernelSettings] + tunnelFiles + proxyFiles + FloatingAddress.files(settings: "") + HostFirewall.files(settings: "")
+        let paths: [String] = [tablePath, settingsPath, HostFirewall.membersPath] + files.map(\.path)
+        let units: [String] = files.compactMap(unit) + HostSurvey.nodeUnits
         return [("OWN_FILES", paths.joined(separator: " ")), ("OWN_UNITS", units.joined(separator: " "))]
     }()
 
@@ -121,21 +128,23 @@ extension PeerTable {
     func damage(on member: HostInventory.Member, _ found: HostSurvey.Installation) -> [String] {
         let floating = FloatingAddress(on: member, of: cluster, inventory: inventory)
         let files: [File] = files(of: member) + (floating?.files ?? [])
-        var changed = found.checksums[Self.tablePath] == checksum ? [] : [Self.tablePath]
+        var changed = lists.filter { found.checksums[$0.file.path] != $0.checksum }.map(\.file.path)
         for file in files {
             let isIntact = found.checksums[file.path] == Self.checksum(of: file.text)
             if !isIntact || file.mode == "755" && !found.executables.contains(file.path) { changed.append(file.path) }
         }
         var lasting = Self.lastingUnits(among: files)
         if floating != nil, found.states[NodeService.apiserver.unit] == "active" { lasting.append(FloatingAddress.unit) }
-        let stopped = lasting.filter { ["inactive", "failed"].contains(found.states[$0] ?? "") }
+        var stopped = lasting.filter { ["inactive", "failed"].contains(found.states[$0] ?? "") }
+        // If its rules can't be loaded, it keeps starting.
+        if inventory.closesPorts, found.states[HostFirewall.unit] != "active" { stopped.append(HostFirewall.unit) }
         let disabled = files.compactMap(Self.unit).filter(found.disabledUnits.contains)
         let missing: [String] = floating != nil && found.lacksKeepalived ? ["keepalived is missing"] : []
         return missing + changed.map { "\($0) was changed" } + stopped.map { "\($0) is stopped" } + disabled.map { "\($0) is disabled" }
     }
 
     /// Returns the digest of the file that `putCommand` writes.
-    private static func checksum(of text: String) -> String { digest([text.hasSuffix("\n") ? text : text + "\n"]) }
+    static func checksum(of text: String) -> String { digest([text.hasSuffix("\n") ? text : text + "\n"]) }
 
     /// Returns the line of a host script that writes a file. The script's `put` adds the final newline.
     static func putCommand(_ path: String, _ mode: String, _ text: String) -> String {

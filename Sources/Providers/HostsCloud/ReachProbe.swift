@@ -33,7 +33,7 @@ struct ReachProbe: Sendable {
             + (tunnel.map { ["udp:\($0.port)", "large:\($0.port)"] } ?? [])
     }
 
-    /// - Parameter listening: the open TCP ports of existing hosts, by address. A service that is down can't be tested.
+    /// - Parameter listening: the open TCP ports of existing hosts, by address. A service that is down, or closed to all but members, can't be tested.
     func script(for own: Peer, listening: [IPv4Address: Set<Int>]) -> String {
         var orders = peers.flatMap { other in
             connections(from: own, to: other).map { "try:\(other.address):\($0)" }
@@ -113,8 +113,9 @@ struct ReachProbe: Sendable {
             remedy: "open it to the cluster's hosts in every firewall on the way, for example: \(example)")
     }
 
-    /// Returns an example range with room for hosts that are added later.
+    /// Returns an example range with room for hosts that are added later. The neighbors of a public address are other customers.
     static func network(of address: IPv4Address) -> IPv4CIDR? {
-        IPv4CIDR(base: IPv4Address(rawValue: address.rawValue & IPv4CIDR.mask(24)), prefix: 24)
+        let prefix = address.isPublic ? 32 : 24
+        return IPv4CIDR(base: IPv4Address(rawValue: address.rawValue & IPv4CIDR.mask(prefix)), prefix: prefix)
     }
 }

@@ -23,11 +23,11 @@ struct VRRPProbe: Sendable {
         for (peer, output) in senders {
             let heard = HostLines(output).all("heard")
             let missed: [IPv4Address] = senders.map { $0.0.address }.filter { $0 != peer.address && !heard.contains("\($0)") }
-            guard let first = missed.first else { continue }
-            let source: String = ReachProbe.network(of: first)?.description ?? first.description
+            guard !missed.isEmpty else { continue }
+            let sources: [IPv4CIDR] = missed.compactMap(ReachProbe.network).uniqued()
             let example: String =
                 Firewalld.zone(in: output).map { Firewalld.command(zone: $0, ["--add-protocol=vrrp"]) }
-                ?? "ufw allow from \(source) to 224.0.0.18"
+                ?? sources.map { "ufw allow from \($0) to 224.0.0.18" }.joined(separator: " && ")
             let names = missed.map { "\($0)" }.joined(separator: ", ")
             let finding = HostReport.Finding(
                 .error, "reach", "VRRP from \(names) does not arrive, so several hosts would hold the floating address",

@@ -16,6 +16,10 @@ extension Simulator {
         public var addressHolder: String?
         /// Whether the cluster runs on user-provided hosts, with neither an endpoint nor a shared address.
         var isOnHosts: Bool?
+        /// The condition of user-provided hosts whose machines are lost or removed, by machine name.
+        public var hostConditions: [String: HostCondition]?
+        /// The paths that have data on each machine's user-provided host, by machine name.
+        public var volumeData: [String: [String]]?
         /// The value for `CloudObservation.Network.parts`.
         public var parts: [String: String]?
         /// Whether nodes lack public addresses, so that logins go through a bastion.
@@ -207,6 +211,7 @@ extension Simulator.Contents {
             machines: machines, routes: routes,
             endpointMachines: isOnHosts ? machines.filter { $0.role == .controlPlane }.map(\.name) : network?.endpointMachines)
         observation.addressHolder = network?.addressHolder.flatMap { all[$0]?.record.name }
+        observation.hostConditions = network?.hostConditions?.nilIfEmpty
         return observation
     }
 }

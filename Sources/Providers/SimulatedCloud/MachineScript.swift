@@ -157,6 +157,12 @@ enum MachineScript {
         case .checkRestore(let restore): return .status(machine.isRestored(by: restore))
         case .finishRestore: return .status(etcdServes())
 
+        // Volumes
+        case .checkVolumeData(let paths):
+            let filled = contents.networks[cluster.uid]?.volumeData?[name] ?? []
+            return .success(paths.indices.filter { filled.contains(paths[$0]) }.map { "\($0)\n" }.joined())
+        case .createVolumeFolder: break
+
         // The operating system
         case .listUpgrades: return .success((machine.upgrades ?? []).map { "package \($0)\nversion \($0) 2\n" }.joined())
         case .startUpgrade: return .success(machine.startUpgrade())
@@ -177,14 +183,14 @@ extension HostScript.Name {
             .checkBinaries, .findImage, .releaseImages, .readCertificates, .readSettings, .readRecoveryBundle, .readRecoveryDigest,
             .watchServices, .listUnhealthyServices, .waitForKubelet, .createEtcdUser, .checkEtcdData, .checkEtcdHealth, .checkEtcdResponds,
             .listEtcdMembers, .listBackups, .readBackup, .readBackupDigest, .readHighestRevision, .checkRestore, .listUpgrades,
-            .checkUpgrade, .readBootID, .readKubeletState, .readImagePlatforms:
+            .checkUpgrade, .readBootID, .readKubeletState, .readImagePlatforms, .checkVolumeData:
             false
         case .installPackages, .stageHostKey, .activateHostKey, .fetchBinaries, .retireBinaries, .activateBinaries, .removeOldBinaries,
             .activateKeeper, .importImage, .pullImage, .deliver, .repair, .runSetupScript, .checkRuntimes, .reloadUnits, .applyChanges,
             .removeCheckpoints, .recordDelivery, .storeRecoveryBundle, .startServices, .stopServices, .restartKubelet,
             .readKubeletStartTime, .deliverAndStartEtcd, .finishEtcdFormation, .wipeEtcd, .moveEtcdLeader, .addEtcdLearner,
             .promoteEtcdMember, .removeEtcdMember, .createBackup, .unpackBackup, .setEtcdDataAside, .activateRestore, .finishRestore,
-            .startUpgrade, .reboot, .relaySocket, .provider:
+            .startUpgrade, .reboot, .createVolumeFolder, .relaySocket, .provider:
             true
         }
     }
@@ -207,6 +213,7 @@ extension HostScript.Name {
         case .checkUpgrade: "check the upgrade"
         case .readBootID: "read the boot id"
         case .reboot: "reboot"
+        case .checkVolumeData: "check the data of volumes"
         default: isProbe ? "probe" : nil
         }
     }

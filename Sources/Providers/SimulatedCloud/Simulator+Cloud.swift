@@ -183,6 +183,9 @@ extension Simulator: CloudWithDefaults, LoadBalancerService, FloatingAddressServ
 
     public func deleteMachine(_ cluster: ClusterIdentity, name: String) async throws {
         try await change(.deleteMachine, "deleteMachine \(name)") { contents in
+            if contents.networks[cluster.uid]?.hostConditions?[name]?.responds == true {
+                contents.networks[cluster.uid]?.hostConditions?[name] = nil
+            }
             let keys = contents.keys(of: name, cluster)
             guard !keys.isEmpty else { return }
             for key in keys {

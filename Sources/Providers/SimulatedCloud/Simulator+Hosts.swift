@@ -33,7 +33,15 @@ extension Simulator: HostAccess {
                 }
         }
     }
+}
 
+extension Simulator: ExistingHostService {
+    public func keepsData(of machine: String, in cluster: ClusterIdentity) -> Bool {
+        with { $0.networks[cluster.uid]?.hostConditions?[machine] != nil }
+    }
+
+    /// Simulated hosts have no disk that could be marked.
+    public func markHosts(of cluster: ClusterIdentity) {}
 }
 
 extension Simulator.Contents {

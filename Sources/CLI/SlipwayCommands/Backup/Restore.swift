@@ -17,7 +17,8 @@ struct RestoreClusterCommand: AsyncParsableCommand {
         discussion: """
             Use it when the control plane has lost its quorum, its data or all of its machines, or to recover objects deleted by mistake. \
             Anything written to the API after the backup is lost. Workers and their pods keep running. A deleted cluster is re-created \
-            with new machines. If interrupted, run the same command again to resume.
+            with new machines. If interrupted, run the same command again to resume. If hosts of yours are dead, pass a spec \
+            without them with -f.
 
             With --from, a new cluster is created from the spec and objects of another cluster, which keeps running. On your own \
             hosts, list the copy's hosts in a spec file, and add -f.
@@ -33,14 +34,15 @@ struct RestoreClusterCommand: AsyncParsableCommand {
                 + "machine or in a backup.",
             valueName: "id|file"))
     var backup: String?
-    @Option(name: .shortAndLong, help: ArgumentHelp("With --from: the copy's spec. Repeatable.", valueName: "file"), completion: .file())
+    @Option(
+        name: .shortAndLong, help: ArgumentHelp("A new spec, stored with --yes, or that of the copy. Repeatable.", valueName: "file"),
+        completion: .file())
     var file: [String] = []
     @OptionGroup var run: RunOptions
     @OptionGroup(title: StoreOptions.title) var store: StoreOptions
 
     mutating func validate() throws {
         if from == name { throw ValidationError("--from must name a different cluster") }
-        if !file.isEmpty, from == nil { throw ValidationError("-f needs --from; to change the spec before a restore, use slipway replace") }
     }
 
     func run() async throws {

@@ -55,7 +55,9 @@ struct Invocation: Sendable {
             if let index = own.firstRange(of: ["-f", "FILE"]), !files.isEmpty, !files.contains("-") {
                 own.replaceSubrange(index, with: fileWords)
             }
-            if !followsEdit, !command.isPreparation, lacking.contains("--file"), sharesFiles(with: path.words) { own += fileWords }
+            if !followsEdit, !command.isPreparation, lacking.contains("--file"), sharesFiles(with: path.words), !own.contains("--from") {
+                own += fileWords
+            }
             let options = Self.storeOptions + (own.contains("--recover") ? ["--ssh-key"] : [])
             command.words = own + options.filter(lacking.contains).flatMap(arguments(for:)) + remote
             if Self.editingVerbs.contains(verb) { followsEdit = true }
@@ -75,7 +77,9 @@ struct Invocation: Sendable {
     private func sharesFiles(with path: [String]) -> Bool {
         let verb = words.first ?? ""
         if words.starts(with: ["validate", "cluster"]), path == ["validate", "cluster"] { return true }
-        return Self.planningVerbs.contains(path[0]) && (Self.planningVerbs.contains(verb) || ["validate", "apply"].contains(verb))
+        // A restore may only be possible once the dead hosts are out of the spec.
+        let takesFiles = Self.planningVerbs.contains(path[0]) || path[0] == "restore"
+        return takesFiles && (Self.planningVerbs.contains(verb) || ["validate", "apply"].contains(verb))
     }
 
     private func arguments(for option: String) -> [String] {

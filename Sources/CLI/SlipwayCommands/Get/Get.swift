@@ -9,7 +9,8 @@ struct Get: AsyncParsableCommand {
         commandName: "get",
         abstract: "Show clusters, machines, pools, add-ons, backups, specs, states, runs and more.",
         subcommands: [
-            GetClusters.self, GetCluster.self, GetPools.self, GetMachines.self, GetAddons.self, GetBackups.self, GetSpec.self,
+            GetClusters.self, GetCluster.self, GetPools.self, GetMachines.self, GetHosts.self, GetAddons.self, GetBackups.self,
+            GetSpec.self,
             GetState.self, GetRuns.self,
             GetInstanceTypes.self, GetAssets.self, GetVersions.self,
         ])

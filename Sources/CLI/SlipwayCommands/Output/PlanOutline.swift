@@ -127,7 +127,7 @@ private struct MachineChange: Equatable {
         }
         if let delete = steps.first(where: { $0.action.name == .deleteMachine }) {
             verb = .remove
-            text = "\(Self.place)\(StepText.loss(in: plan))\(drains)\(StepText.note(delete) ?? "")"
+            text = "\(Self.place)\(StepText.loss(of: machine, in: plan))\(drains)\(StepText.note(delete) ?? "")"
             return
         }
         verb = steps.map { PlanVerb(of: $0) }.contains(.remove) ? .remove : .change

@@ -14,8 +14,9 @@ enum StepText {
     }
 
     /// Returns the text that follows the name of a deleted machine.
-    static func loss(in plan: Plan) -> String {
-        plan.givesHostsBack == true ? " with its data; its host is given back" : " with its disk"
+    static func loss(of machine: String, in plan: Plan) -> String {
+        if plan.untouchedMachines?.contains(machine) == true { return "; its host stays as it is" }
+        return plan.givesHostsBack == true ? " with its data; its host is given back" : " with its disk"
     }
 
     static func text(_ step: Step, in plan: Plan) -> String {
@@ -31,7 +32,7 @@ enum StepText {
                 + (desired.replaces.map { ", replaces \($0)" } ?? "")
         case .cloud(.startMachine): return "start \(name)"
         case .cloud(.stopMachine): return "stop \(name)"
-        case .cloud(.deleteMachine): return name + loss(in: plan)
+        case .cloud(.deleteMachine): return name + loss(of: name, in: plan)
         case .cloud(.resizeMachine(let instanceType)): return "\(name) becomes \(instanceType)"
         case .cloud(.setRoute(let range, let machine)): return "route \(range) to \(machine)"
         case .cloud(.deleteRoute(let range)): return "route \(range)"

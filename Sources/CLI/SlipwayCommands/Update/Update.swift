@@ -30,6 +30,8 @@ struct UpdateClusterCommand: AsyncParsableCommand {
     var file: [String] = []
     @Flag(help: "Create the cluster of -f if the store doesn't have it.") var create = false
     @Flag(help: "Let the file open the API or SSH to everyone.") var openToWorld = false
+    @Option(help: ArgumentHelp("With --recover: the cluster to take over from a lost store at another location.", valueName: "uid"))
+    var uid: String?
     @OptionGroup var resets: AddonResets
     @OptionGroup var drain: DrainLimits
     @OptionGroup var check: CheckOption
@@ -39,6 +41,7 @@ struct UpdateClusterCommand: AsyncParsableCommand {
 
     func validate() throws {
         if create, file.isEmpty { throw ValidationError("--create needs a spec: specify it with -f") }
+        if uid != nil, !store.recover { throw ValidationError("--uid needs --recover") }
     }
 
     func run() async throws {
@@ -46,6 +49,8 @@ struct UpdateClusterCommand: AsyncParsableCommand {
         let (name, spec) = try await SpecFile.target(name: self.name, file: file, console: console)
         let preview = Preview(console: console, options: run)
         try await CommandContext.building(name, store, run: run, mayCreate: create, interactive: interactive, check: check) { context in
+            var context = context
+            context.recovery?.uid = uid
             if create, let spec,
                 let result = try await CreateCluster(context).ifNeeded(spec, opensToWorld: openToWorld, yes: run.yes, preview: preview.show)
             {

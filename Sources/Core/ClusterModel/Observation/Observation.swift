@@ -148,6 +148,8 @@ public struct ClusterObservation: Codable, Sendable, Equatable {
     public var helmReleases: [String: HelmRevision]?
     /// Why the Helm releases couldn't be read, if they couldn't.
     public var helmFailure: String?
+    /// The volumes that each machine hasn't taken over from its host's former nodes. Only a plan and a validation read them.
+    public var waitingVolumes: [String: [WaitingVolume]]?
     /// Where the DNS pods run, or nil if there are fewer than two.
     public var dnsPlacement: DNSPlacement?
     /// The health of the cluster's DNS, or nil if it wasn't checked.
@@ -160,7 +162,7 @@ public struct ClusterObservation: Codable, Sendable, Equatable {
         case api
         case controlPlane = "masters"
         case nodes, manifestsDigest, addons, lostObjects, addonNeeds, idleObjects, editedObjects, outdatedTokens, dnsPlacement, names,
-            workload, machinesWithoutImages, keptObjects, helmReleases, helmFailure
+            workload, machinesWithoutImages, keptObjects, helmReleases, helmFailure, waitingVolumes
     }
 
     public init(

@@ -30,6 +30,8 @@ public struct Plan: Codable, Sendable, Equatable {
     public var needsRoll: Bool?
     /// True if deleting a machine releases an existing host instead of destroying it.
     public var givesHostsBack: Bool?
+    /// The deleted machines whose hosts stay as they are, because they don't respond or were wiped. Nil if there are none.
+    public var untouchedMachines: [String]?
     /// A description of the network that the plan creates. Nil if the network exists, or is only an address range.
     public var networkSummary: String?
     /// Where the cluster runs, for example `AWS, account 123456789012, us-east-1`. Set only in plans that are shown.
@@ -52,6 +54,7 @@ public struct Plan: Codable, Sendable, Equatable {
     private enum CodingKeys: String, CodingKey {
         case formatVersion, intent, cluster, steps, tokens, warnings, notes, deletesVolumes, needsRoll, givesHostsBack, networkSummary
         case deferrals, forecast, opensTheWay, location, outages, startsFirst, turns, pools, consents, limits, editedManifests
+        case untouchedMachines
     }
 
     public init(
@@ -83,6 +86,13 @@ public struct Plan: Codable, Sendable, Equatable {
     public var isDeferred: Bool { opensTheWay == true }
 
     public func isDeferred(by reason: Deferral) -> Bool { deferrals?.contains(reason) == true }
+
+    /// Records which of the machines that the plan deletes have a host that can't be cleaned, or needn't be.
+    public mutating func noteUntouchedHosts(in seen: CloudObservation) {
+        guard let conditions = seen.hostConditions else { return }
+        let names = steps.filter { $0.action.name == .deleteMachine && conditions[$0.address.name]?.hasData == false }.map(\.address.name)
+        untouchedMachines = names.isEmpty ? nil : names
+    }
 
     /// The error of the first step that is known to fail.
     public var rejection: SlipwayError? { steps.lazy.compactMap(\.rejection).first }

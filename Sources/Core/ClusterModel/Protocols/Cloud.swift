@@ -66,6 +66,8 @@ public enum Tag {
     public static let secrets = "slipway.dev/secrets"
     /// On the network: the serial of the state when a changed spec was last applied.
     public static let appliedSerial = "slipway.dev/applied-serial"
+    /// On the network of existing hosts: the `HostRecord`s of the control plane and of former hosts, as JSON.
+    public static let hosts = "slipway.dev/hosts"
 }
 
 public struct NetworkRequest: Codable, Sendable, Equatable {
@@ -277,6 +279,8 @@ public struct CloudObservation: Codable, Sendable, Equatable {
     public var endpointMachines: [String]?
     /// The machine that the cloud's floating address is assigned to. Nil if none is, or if the cloud has no such address.
     public var addressHolder: String?
+    /// The condition of each existing host whose machine is lost or removed, by machine name. Nil if there are none.
+    public var hostConditions: [String: HostCondition]?
 
     public init(
         network: Network? = nil, machines: [MachineRecord] = [], routes: [String: String] = [:], endpointMachines: [String]? = nil

@@ -12,12 +12,14 @@ public struct CloudServices: Sendable {
     public let volumes: (any VolumeService)?
     /// Nil if pods can't assume the cloud's roles.
     public let issuers: (any IssuerService)?
+    /// Nil if deleting a machine destroys its disk.
+    public let existingHosts: (any ExistingHostService)?
 
     /// No parameter has a default, so that a wrapper can't leave out a service without a compiler error.
     public init(
         checks: any CloudChecks, advice: any CloudAdvice, facts: any CloudFacts, lookups: any CloudLookups,
         loadBalancers: (any LoadBalancerService)?, floatingAddress: (any FloatingAddressService)?, volumes: (any VolumeService)?,
-        issuers: (any IssuerService)?
+        issuers: (any IssuerService)?, existingHosts: (any ExistingHostService)?
     ) {
         self.checks = checks
         self.advice = advice
@@ -27,6 +29,7 @@ public struct CloudServices: Sendable {
         self.floatingAddress = floatingAddress
         self.volumes = volumes
         self.issuers = issuers
+        self.existingHosts = existingHosts
     }
 }
 
@@ -79,4 +82,12 @@ public protocol IssuerService: Sendable {
     func publishIssuer(_ request: IssuerRequest) async throws
     /// Deletes the remaining resources that `publishIssuer` created.
     func withdrawIssuers(_ cluster: ClusterIdentity, providers: [String], stores: [String]) async throws
+}
+
+/// The user's own hosts, which outlive their machines.
+public protocol ExistingHostService: Sendable {
+    /// Returns whether `deleteMachine` has left this machine's host as it was, because it didn't respond.
+    func keepsData(of machine: String, in cluster: ClusterIdentity) async -> Bool
+    /// Puts the disk mark and the cleanup script on the hosts that an older Slipway claimed. Skips hosts that don't respond.
+    func markHosts(of cluster: ClusterIdentity) async throws
 }

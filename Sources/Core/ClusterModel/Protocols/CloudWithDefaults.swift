@@ -14,7 +14,8 @@ extension CloudWithDefaults {
     public var services: CloudServices {
         CloudServices(
             checks: self, advice: self, facts: self, lookups: self, loadBalancers: loadBalancerService,
-            floatingAddress: floatingAddressService, volumes: volumeService, issuers: issuerService)
+            floatingAddress: floatingAddressService, volumes: volumeService, issuers: issuerService,
+            existingHosts: self as? any ExistingHostService)
     }
 
     public var loadBalancerService: (any LoadBalancerService)? { self as? any LoadBalancerService }

@@ -47,6 +47,8 @@ public struct HostScript: Sendable, Equatable {
 
         case listUpgrades, startUpgrade, checkUpgrade(versions: [String: String]), readBootID, reboot(from: String)
 
+        case checkVolumeData(paths: [String]), createVolumeFolder(String)
+
         case relaySocket
         /// A provider's own script. The simulator replaces the whole provider, so it never receives one.
         case provider

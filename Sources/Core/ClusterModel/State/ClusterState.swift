@@ -33,6 +33,8 @@ public struct ClusterState: Codable, Sendable, Equatable {
     public var begunPlan: String?
     /// The token issuers, or nil if the cluster never had a custom issuer.
     public var issuers: IssuerRecord?
+    /// The user's hosts that have left the cluster, or nil if none has.
+    public var formerHosts: [HostRecord]?
 
     public init(lineage: String, uid: String, desired: Cluster) {
         self.lineage = lineage
@@ -126,6 +128,8 @@ public indirect enum StateChange: Codable, Sendable, Equatable {
     /// The machine was healthy with the new release.
     case machineUpgraded(name: String)
     case machineGone(name: String)
+    /// The machine on a user's host is gone, or a host that had been removed is cleaned.
+    case hostLeft(HostRecord)
     case deleting
     /// A move to another store begins. Nil cancels it.
     case moving(to: String?)
@@ -235,6 +239,7 @@ extension ClusterState {
             machines[name]?.isUpgrading = true
         case .machineUpgraded(let name): machines[name]?.isUpgrading = nil
         case .machineGone(let name): machines[name] = nil
+        case .hostLeft(let record): keep(record)
         case .deleting: deleting = true
         case .moving(let store): movingTo = store
         case .account(let name): account = name
@@ -297,6 +302,7 @@ extension StateChange {
         case .machineUpgrading(let name): "machineUpgrading \(name)"
         case .machineUpgraded(let name): "machineUpgraded \(name)"
         case .machineGone(let name): "machineGone \(name)"
+        case .hostLeft(let record): "hostLeft \(record.machine.name) \(record.status.rawValue)"
         case .deleting: "deleting"
         case .moving(let store): "moving to \(store ?? "nowhere")"
         case .account(let name): "account \(name)"

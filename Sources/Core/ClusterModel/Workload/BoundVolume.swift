@@ -8,6 +8,8 @@ public struct BoundVolume: Codable, Sendable, Equatable {
     public var isOfMachine: Bool
     /// True for a `HostVolume`, and nil otherwise.
     public var followsHost: Bool?
+    /// Where a `HostVolume` has its data. Nil in plans that an older Slipway saved.
+    public var folder: HostVolume.Folder?
 
     public init(namespace: String, claim: String, nodes: [String], isOfMachine: Bool) {
         self.namespace = namespace

@@ -2,6 +2,26 @@
 public struct HostVolume: Sendable, Equatable {
     public static let listPath = "/api/v1/persistentvolumes"
 
+    /// The annotation with which the user accepts a volume that has no data.
+    public static let consentAnnotation = "slipway.dev/accept-empty"
+
+    /// Where a volume's data is.
+    public struct Folder: Codable, Sendable, Equatable {
+        /// The name of the PersistentVolume.
+        public var volume: String
+        /// The `NAMESPACE/NAME` of its claim, or nil if it has none.
+        public var claim: String?
+        public var path: String
+        public var node: String
+
+        public init(volume: String, claim: String?, path: String, node: String) {
+            self.volume = volume
+            self.claim = claim
+            self.path = path
+            self.node = node
+        }
+    }
+
     /// Where local-path-provisioner records the node.
     private static let nodeAnnotation = "local.path.provisioner/selected-node"
 
@@ -31,11 +51,33 @@ public struct HostVolume: Sendable, Equatable {
     /// The object with its uid, so that a request can't affect a later volume of the same name.
     public var original: JSONValue { object.merging(["metadata": ["uid": .string(uid)]]) }
 
-    /// Returns an object with the same name, path and claim on another node.
+    private var source: JSONValue? { object["spec"]?["hostPath"] ?? object["spec"]?["local"] }
+    private var annotations: [String: JSONValue] { object["metadata"]?["annotations"]?.members ?? [:] }
+
+    public var folder: Folder {
+        let claim = object["spec"]?["claimRef"].map { "\($0["namespace"]?.text ?? "")/\($0["name"]?.text ?? "")" }
+        return Folder(volume: name, claim: claim, path: source?["path"]?.text ?? "", node: node)
+    }
+
+    public var acceptsEmpty: Bool { annotations[Self.consentAnnotation] == "true" }
+
+    /// The mode with which to create the volume's folder, or nil if it is a file or a device. The provisioner lets any pod's user write.
+    public var folderMode: String? {
+        guard object["spec"]?["volumeMode"] != "Block", ["", "Directory", "DirectoryOrCreate"].contains(source?["type"]?.text ?? "") else {
+            return nil
+        }
+        return annotations["pv.kubernetes.io/provisioned-by"] == nil ? "755" : "777"
+    }
+
+    /// Returns an object with the same name, path and claim on another node. The user's consent counts only once.
     public func copy(on node: String) -> JSONValue {
-        let copy = object.merging(["spec": ["nodeAffinity": Self.affinity(to: node)]])
-        guard object["metadata"]?["annotations"]?[Self.nodeAnnotation] != nil else { return copy }
-        return copy.merging(["metadata": ["annotations": .object([Self.nodeAnnotation: .string(node)])]])
+        var kept = annotations.filter { $0.key != Self.consentAnnotation }
+        if kept[Self.nodeAnnotation] != nil { kept[Self.nodeAnnotation] = .string(node) }
+        var metadata = object["metadata"]?.members ?? [:]
+        metadata["annotations"] = kept.isEmpty ? nil : .object(kept)
+        var copy = object.merging(["spec": ["nodeAffinity": Self.affinity(to: node)]]).members
+        copy["metadata"] = .object(metadata)
+        return .object(copy)
     }
 
     private static func affinity(to node: String) -> JSONValue {

@@ -66,7 +66,7 @@ public struct CloudDriver: Driver {
         case .deleteMachine:
             try await cloud.deleteMachine(cluster, name: step.address.name)
             try await intendSuccessor(of: step.address.name, spec: state.desired.spec, context: context)
-            if state.machines[step.address.name] != nil { try await context.record(.machineGone(name: step.address.name)) }
+            if let change = try await deletion(of: step.address.name, state: state) { try await context.record(change) }
             return .changed
         case .setRoute(let podCIDR, let machine):
             try await cloud.setRoute(cluster, podCIDR: podCIDR, machine: machine)
@@ -86,6 +86,16 @@ public struct CloudDriver: Driver {
             try await cloud.volumeService?.deleteVolume(cluster, id: step.address.name)
             return .changed
         }
+    }
+
+    /// Returns the change that records a deleted machine, or nil if the state doesn't know it.
+    private func deletion(of name: String, state: ClusterState) async throws -> StateChange? {
+        guard let entry = state.machines[name] ?? state.removedHosts.first(where: { $0.machine.name == name })?.machine else { return nil }
+        guard entry.host != nil, entry.address != nil, !state.deleting, let hosts = cloud.services.existingHosts else {
+            return .machineGone(name: name)
+        }
+        guard await hosts.keepsData(of: name, in: state.identity) else { return .hostLeft(HostRecord(entry, .cleaned)) }
+        return .hostLeft(HostRecord(entry, .removed, keys: try await secretsCache.secrets().keyIDs(on: entry.role)))
     }
 
     private func tags(_ cluster: ClusterIdentity) -> [String: String] {

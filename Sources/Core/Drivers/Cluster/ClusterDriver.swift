@@ -102,7 +102,8 @@ public struct ClusterDriver: Driver {
             return try await admit(step.address.name, design, cluster: cluster, context: context)
         case .deleteNode:
             absent.markRemoved(step.address.name)
-            try await VolumeHandover(of: step.address.name, state: state, cluster: cluster)?.recordVolumes()
+            try await VolumeHandover(of: step.address.name, state: state, cluster: cluster, login: machines)?.recordVolumes(
+                isReachable: !absent.isDown(step.address.name))
             try await cluster.deleteNode(step.address.name)
             // No kubelet is left to terminate these pods. Kubernetes takes a minute to notice, and Services route to them until then.
             for pod in try await cluster.pods(onNode: step.address.name) { try await cluster.deletePod(pod) }
@@ -160,7 +161,13 @@ public struct ClusterDriver: Driver {
             NodePatch.design(design, on: node)
         }
         applications?.forget(daemonSets, on: name, areLost: true)
-        try await VolumeHandover(of: name, state: state, cluster: cluster)?.adoptVolumes(context: context)
+        if let handover = VolumeHandover(of: name, state: state, cluster: cluster, login: machines) {
+            let mark: String? = try await handover.adoptVolumes(context: context) ? "true" : nil
+            if registered.annotations[WaitingVolume.nodeAnnotation] != mark {
+                let annotations: JSONValue = .object([WaitingVolume.nodeAnnotation: mark.map(JSONValue.string) ?? .null])
+                try await cluster.patchNode(name, ["metadata": ["annotations": annotations]])
+            }
+        }
         // Remove the taint last, so that pods are scheduled only after labels, route, reachability and proxy are verified.
         if try await podNetwork.isInstalled(at: context.run.now(), check: { try await hasNetwork(state, cluster) }) {
             if wasAdmitted { try await waitForHeartbeat(of: name, state: state, cluster: cluster, context: context) }

@@ -1,49 +1,117 @@
 import Bootstrap
-import ClusterModel
+package import ClusterModel
 import Foundation
+import Planning
 
-/// Passes the volumes on an existing host from the node that it was to the node that it becomes.
+/// Passes the volumes on an existing host from the node that it was to the node that it becomes, if their data is there.
 ///
 /// A volume's node affinity is immutable, so its object is deleted and created again. Its claim and its data aren't touched. A ConfigMap,
 /// which no node can write, holds the host's former node names in the meantime, and a copy of the object that is being replaced.
-struct VolumeHandover {
+package struct VolumeHandover {
+    /// The ConfigMap of one host key.
+    private struct Record {
+        let object: JSONValue
+        var data: [String: JSONValue] = [:]
+
+        init(hostKey: String) {
+            let title = "slipway-volumes-\(ClusterManifests.digest(of: [.string(hostKey)]).suffix(32))"
+            object = ["apiVersion": "v1", "kind": "ConfigMap", "metadata": ["namespace": "kube-system", "name": .string(title)]]
+        }
+
+        /// The host's former nodes.
+        var nodes: Set<String> {
+            get { words("nodes") }
+            set { data["nodes"] = .string(newValue.sorted().joined(separator: " ")) }
+        }
+
+        /// The UIDs of the volumes that had no data when their node left, so that none can be missing.
+        var empty: Set<String> {
+            get { words("empty") }
+            set { data["empty"] = newValue.isEmpty ? nil : .string(newValue.sorted().joined(separator: " ")) }
+        }
+
+        private func words(_ key: String) -> Set<String> { Set((data[key]?.text ?? "").split(separator: " ").map(String.init)) }
+    }
+
+    /// A volume of a former node, and what is known about its data.
+    private struct Candidate {
+        let volume: HostVolume
+        let hasData: Bool
+        let wasEmpty: Bool
+
+        var isReady: Bool { hasData || wasEmpty || volume.acceptsEmpty }
+    }
+
     private let machine: MachineEntry
+    private let hostKey: String
     private let state: ClusterState
     private let cluster: any ClusterAccess
-    private let record: JSONValue
+    private let login: MachineLogin
 
     /// Returns nil unless the machine is on an existing host.
-    init?(of name: String, state: ClusterState, cluster: any ClusterAccess) {
+    package init?(of name: String, state: ClusterState, cluster: any ClusterAccess, login: MachineLogin) {
         guard let machine = state.machines[name], let key = machine.hostIdentity else { return nil }
-        (self.machine, self.state, self.cluster) = (machine, state, cluster)
-        let title = "slipway-volumes-\(ClusterManifests.digest(of: [.string(key)]).suffix(32))"
-        record = ["apiVersion": "v1", "kind": "ConfigMap", "metadata": ["namespace": "kube-system", "name": .string(title)]]
+        (self.machine, hostKey, self.state, self.cluster, self.login) = (machine, key, state, cluster, login)
     }
 
     /// Records which host has the node's volumes. Call this before the node is deleted.
-    func recordVolumes() async throws {
-        guard try await volumes().contains(where: { $0.node == machine.name }) else { return }
-        var data = try await cluster.get(record)?["data"]?.members ?? [:]
-        data["nodes"] = .string(Self.nodes(in: data).union([machine.name]).sorted().joined(separator: " "))
-        try await save(data)
+    /// - Parameter isReachable: whether the host can be asked which of them are empty.
+    func recordVolumes(isReachable: Bool) async throws {
+        let own = try await volumes().filter { $0.node == machine.name }
+        guard !own.isEmpty else { return }
+        var record = try await record(of: hostKey) ?? Record(hostKey: hostKey)
+        record.nodes.insert(machine.name)
+        // A volume that can't be checked counts as having data.
+        if isReachable, let filled = try? await positionsWithData(own) {
+            record.empty.formUnion(own.indices.filter { !filled.contains($0) }.map { own[$0].uid })
+        }
+        try await save(record)
     }
 
     /// Gives the node the volumes that its host had before. Call this before the node accepts pods.
-    func adoptVolumes(context: StepContext) async throws {
-        guard var data = try await cluster.get(record)?["data"]?.members else { return }
-        // A key in the spec is the one that the login checked.
-        if let line = machine.host.flatMap({ state.desired.spec.listedHosts[$0.address] }), !machine.hasKey(of: line) { return }
-        if let text = data["replacing"]?.text, let volume = HostVolume(try JSONDecoder().decode(JSONValue.self, from: Data(text.utf8))) {
-            try await replace(volume)
+    /// - Returns: whether some are left, because their data is missing.
+    func adoptVolumes(context: StepContext) async throws -> Bool {
+        var isWaiting = false
+        for var record in try await records() {
+            if let text = record.data["replacing"]?.text,
+                let volume = HostVolume(try JSONDecoder().decode(JSONValue.self, from: Data(text.utf8)))
+            {
+                try await replace(volume)
+            }
+            let candidates = try await candidates(in: record)
+            for candidate in candidates where candidate.isReady { try await adopt(candidate, noting: &record, context: context) }
+            let waiting = candidates.filter { !$0.isReady }.map { WaitingVolume($0.volume.folder, isReady: false) }
+            for volume in waiting { context.warn(state.warning(about: volume, on: machine.design).text) }
+            if waiting.isEmpty {
+                try await cluster.delete(record.object)
+            } else if record.data.removeValue(forKey: "replacing") != nil {
+                try await save(record)
+            }
+            isWaiting = isWaiting || !waiting.isEmpty
         }
-        let former = Self.nodes(in: data).filter { state.machines[$0] == nil }
-        for volume in try await volumes() where former.contains(volume.node) {
-            context.progress("taking over the volume \(volume.name) from \(volume.node)")
-            data["replacing"] = .string(String(decoding: try JSONEncoder().encode(volume.original), as: UTF8.self))
-            try await save(data)
-            try await replace(volume)
+        return isWaiting
+    }
+
+    /// Returns the volumes that `adoptVolumes` has left, and whether it would take them now. Changes nothing.
+    package func waitingVolumes() async throws -> [WaitingVolume] {
+        var all: [WaitingVolume] = []
+        for record in try await records() {
+            all += try await candidates(in: record).map { WaitingVolume($0.volume.folder, isReady: $0.isReady) }
         }
-        try await cluster.delete(record)
+        return all
+    }
+
+    private func adopt(_ candidate: Candidate, noting record: inout Record, context: StepContext) async throws {
+        let volume = candidate.volume
+        context.progress("taking over the \(candidate.hasData ? "" : "empty ")volume \(volume.name) from \(volume.node)")
+        if !candidate.hasData, let mode = volume.folderMode {
+            try await login.run(
+                VolumeData.creationScript(volume.folder.path, mode: mode), on: machine.name, state: state,
+                doing: "creating the folder of the volume \(volume.name)")
+        }
+        record.data["replacing"] = .string(String(decoding: try JSONEncoder().encode(volume.original), as: UTF8.self))
+        try await save(record)
+        try await replace(volume)
     }
 
     /// Replaces the object, or finishes an interrupted replacement. No provisioner erases the data of a volume that is still claimed.
@@ -64,13 +132,47 @@ struct VolumeHandover {
         }
     }
 
+    // MARK: Reading
+
+    /// Returns the records of this host's key, and of the keys that hosts at its address had before. A reinstall changes the key, and the
+    /// owner may have put the data back.
+    private func records() async throws -> [Record] {
+        // A key in the spec is the one that the login checked.
+        if let line = machine.host.flatMap({ state.desired.spec.listedHosts[$0.address] }), !machine.hasKey(of: line) { return [] }
+        let earlier = (state.formerHosts ?? []).filter { $0.machine.host?.address == machine.host?.address }
+        var found: [Record] = []
+        for key in ([hostKey] + earlier.compactMap(\.machine.hostIdentity)).uniqued() {
+            // Another server may have taken the address of a host that is still a member.
+            guard key == hostKey || !state.machines.values.contains(where: { $0.hostIdentity == key }) else { continue }
+            if let record = try await record(of: key) { found.append(record) }
+        }
+        return found
+    }
+
+    private func record(of key: String) async throws -> Record? {
+        var record = Record(hostKey: key)
+        guard let data = try await cluster.get(record.object)?["data"]?.members else { return nil }
+        record.data = data
+        return record
+    }
+
+    private func candidates(in record: Record) async throws -> [Candidate] {
+        let (former, empty) = (record.nodes.filter { state.machines[$0] == nil }, record.empty)
+        let left = try await volumes().filter { former.contains($0.node) }
+        guard !left.isEmpty else { return [] }
+        let filled = try await positionsWithData(left)
+        return left.enumerated().map { Candidate(volume: $1, hasData: filled.contains($0), wasEmpty: empty.contains($1.uid)) }
+    }
+
+    private func positionsWithData(_ volumes: [HostVolume]) async throws -> Set<Int> {
+        let script = VolumeData.checkScript(volumes.map(\.folder.path))
+        let result = try await login.run(script, on: machine.name, state: state, doing: "looking for the data of its volumes")
+        return VolumeData.positions(in: result.text)
+    }
+
     private func volumes() async throws -> [HostVolume] {
         (try await cluster.get(path: HostVolume.listPath)?["items"]?.elements ?? []).compactMap(HostVolume.init)
     }
 
-    private func save(_ data: [String: JSONValue]) async throws { try await cluster.apply(record.merging(["data": .object(data)])) }
-
-    private static func nodes(in data: [String: JSONValue]) -> Set<String> {
-        Set((data["nodes"]?.text ?? "").split(separator: " ").map(String.init))
-    }
+    private func save(_ record: Record) async throws { try await cluster.apply(record.object.merging(["data": .object(record.data)])) }
 }

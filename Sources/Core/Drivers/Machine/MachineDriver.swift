@@ -138,7 +138,7 @@ public struct MachineDriver: Driver {
         do {
             _ = try await RunContext.waiting { try await login.hosts.run(.login, on: endpoint, timeout: .seconds(20)) }
         } catch let error as SlipwayError where error.retry == .transient {
-            let advice = state.machines[machine].flatMap(state.adviceForSilentHost)
+            let advice = state.machines[machine].flatMap { state.adviceForSilentHost(of: $0, among: absent.silent) }
             throw SlipwayError(
                 .unreachable, doing: "logging in", cause: error.cause,
                 hint: "if the host is restarting, run the same command again once it is up\(advice, after: "; ")")

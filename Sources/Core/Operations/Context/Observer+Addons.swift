@@ -98,7 +98,3 @@ extension Observer {
             command: "describe \(target)")
     }
 }
-
-extension Dictionary {
-    var nilIfEmpty: Self? { isEmpty ? nil : self }
-}

@@ -141,6 +141,7 @@ package struct Observer: Sendable {
                 if self.workload != .nothing, seen.addons?[AddonSpec.dns] != nil {
                     seen.dnsPlacement = try? await DNSPods(in: access).placement(among: seen.nodes)
                 }
+                if self.workload != .nothing { seen.waitingVolumes = await waitingVolumes(on: seen.nodes, access, cloud, state: state) }
                 if self.workload == .dnsPlacement {
                     seen.outdatedTokens = try await outdatedTokens(access, of: state, installed: seen.addons)
                 }
@@ -153,6 +154,17 @@ package struct Observer: Sendable {
         } catch {
             return Self.unread(because: error)
         }
+    }
+
+    /// Leaves out a machine that can't be asked. Its pods are still reported as waiting.
+    private func waitingVolumes(
+        on nodes: [NodeObservation], _ access: any ClusterAccess, _ cloud: CloudObservation, state: ClusterState
+    ) async -> [String: [WaitingVolume]]? {
+        let names = Set(nodes.filter { $0.annotations[WaitingVolume.nodeAnnotation] != nil }.map(\.name)).subtracting(cloud.silentMachines)
+        let found = try? await names.sorted().concurrentMap { name in
+            (name, try? await VolumeHandover(of: name, state: state, cluster: access, login: login)?.waitingVolumes())
+        }
+        return Dictionary(uniqueKeysWithValues: found ?? []).compactMapValues(\.self).nilIfEmpty
     }
 
     /// Checks cluster DNS, only for a validation. One machine is enough, because all have the same route to the DNS service.

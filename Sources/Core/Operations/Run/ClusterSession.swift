@@ -158,6 +158,7 @@ struct ClusterSession: Sendable {
         guard assumedPlans.isEmpty else { return made.plan }
         let seen = made.seen
         var plan = made.plan
+        plan.noteUntouchedHosts(in: seen.cloud)
         try RollbackGuard.check(plan, seen: seen)
         try await requireHelm(for: desired, state: state, seen: seen)
         if let note = plan.noteOnOtherRestarts { plan.notes = (plan.notes ?? []) + [note] }

@@ -26,6 +26,7 @@ enum CommandKind: Equatable {
     case delete
     case deleteMachine(String)
     case deletePool(String)
+    case cleanHost
     case keeper(KeeperRepair.Kind)
 
     /// The name used for the lock's holder and the run's log.
@@ -44,6 +45,7 @@ enum CommandKind: Equatable {
         case .stop: "stop"
         case .start: "start"
         case .delete: "delete"
+        case .cleanHost: "clean"
         case .keeper: "serve"
         }
     }
@@ -52,7 +54,7 @@ enum CommandKind: Equatable {
         switch self {
         case .stop, .start: []
         case .patch: [.rollMachines]
-        case .create, .update, .amend, .apply, .rotateKeys, .restore, .delete, .deletePool: [.removeMachines]
+        case .create, .update, .amend, .apply, .rotateKeys, .restore, .delete, .deletePool, .cleanHost: [.removeMachines]
         case .applyPhases, .roll, .upgrade, .reconcile: [.removeMachines, .rollMachines, .introduceRelease]
         case .rotateMachines, .deleteMachine, .keeper(.hung): [.removeMachines, .rollMachines]
         case .keeper(let repair): repair.scales ? [.removeMachines, .scaleDown] : [.removeMachines]
@@ -92,7 +94,7 @@ enum CommandKind: Equatable {
         switch self {
         case .update, .applyPhases, .restore, .roll, .upgrade, .reconcile: true
         case .create, .amend, .apply, .rotateKeys, .rotateMachines, .patch, .stop, .start, .keeper: false
-        case .delete, .deleteMachine, .deletePool: false
+        case .delete, .deleteMachine, .deletePool, .cleanHost: false
         }
     }
 
@@ -101,14 +103,14 @@ enum CommandKind: Equatable {
         switch self {
         case .create, .update, .apply, .applyPhases, .roll, .upgrade, .reconcile, .rotateKeys, .rotateMachines, .restore: true
         case .amend, .patch, .start, .deleteMachine, .deletePool: true
-        case .stop, .delete: false
+        case .stop, .delete, .cleanHost: false
         // Waiting would hold the lock and delay other repairs, and a failure would count against a repair that has worked.
         case .keeper: false
         }
     }
 
     /// Whether the cloud's preflight checks run first. They don't matter to commands that create nothing.
-    var checksCloud: Bool { ![.create(isNew: true), .patch, .stop, .delete, .keeper(.shrink)].contains(self) }
+    var checksCloud: Bool { ![.create(isNew: true), .patch, .stop, .delete, .cleanHost, .keeper(.shrink)].contains(self) }
 
     /// The digest of the saved plan that the command applies.
     var planDigest: String? {
@@ -130,6 +132,7 @@ enum CommandKind: Equatable {
         case .create, .amend, .restore, .start: "update cluster \(cluster) --yes"
         // A saved plan knows the command that created it.
         case .apply, .applyPhases: nil
+        case .cleanHost: nil
         case .keeper: "reconcile cluster \(cluster) --yes"
         case .update, .roll, .upgrade, .reconcile, .rotateKeys, .rotateMachines, .patch, .stop, .delete, .deleteMachine, .deletePool: nil
         }

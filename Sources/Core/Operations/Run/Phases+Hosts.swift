@@ -1,4 +1,5 @@
 import ClusterModel
+import Drivers
 import Planning
 
 extension ClusterSession {
@@ -28,5 +29,30 @@ extension Phases {
     func reportNewAPIURL(replacing old: String?) async throws {
         guard let old, let new = try await open.session.known().apiURL, new != old else { return }
         open.context.say("the API's address is now \(new); export the kubeconfig again: \(slipway: "export kubeconfig \(desired.name)")")
+    }
+}
+
+/// Keeps the records of the user's hosts.
+extension Phases {
+    /// Gives each host its mark, and the control plane a copy of the records. Neither affects the cluster, so no plan shows them, and a
+    /// plan that an older Slipway saved stays valid.
+    func recordHosts() async throws {
+        let state = try await open.session.known()
+        guard open.cloud.provider.traits.listsHosts, state.etcd.isInitialised else { return }
+        if run.command.appliesSpec { try await open.cloud.services.existingHosts?.markHosts(of: state.identity) }
+        let records = try HostRecord.tag(of: state)
+        guard await open.memory.observation?.cloud.network?.tags[Tag.hosts] != records else { return }
+        do {
+            try await open.cloud.tagNetwork(state.identity, tags: [Tag.hosts: records])
+        } catch let error as SlipwayError where error.code != .tryAgain {
+            open.context.say("until the next update, a recovery wouldn't know which hosts were removed: \(error.cause)")
+        }
+    }
+
+    func reportLastingWarnings() async throws {
+        let lasting = LastingWarnings(
+            state: try await open.session.known(), spec: desired.spec, secrets: try await open.secretsCache.existing(),
+            context: open.context)
+        for warning in try await lasting.all() { open.context.say("warning: \(warning.cause); \(warning.remedy)") }
     }
 }

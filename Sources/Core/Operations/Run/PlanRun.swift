@@ -61,6 +61,7 @@ extension OperationContext {
         if command.appliesSpec, command.checksCloud, run.savedPlan == nil {
             desired = try await readingMirrorVersions(of: desired, state: state)
             desired = try await identifyingMovedHosts(in: desired, state: state)
+            if recovery != nil { desired = try await keepingRecoveredHosts(in: desired, state: state) }
         }
         try OpenToWorld.check(desired, stored: state.desired, allowed: run.acceptedRisks.contains(.openToWorld))
         if command.checksCloud { try checkKeeper(of: desired) }
@@ -83,6 +84,7 @@ extension OperationContext {
             }
             var results = if yes { try await phases.apply(show: show) } else { try await phases.preview(show: show) }
             for index in results.indices { results[index].leavesStoredChanges = target.leavesStoredChanges }
+            if command.appliesSpec { try await phases.reportLastingWarnings() }
             if yes { return results }
             let current = await open.memory.observation.map { stored.refreshed(by: $0.cloud) } ?? stored
             var differs = (command.appliesSpec ? current.showing(desired) : current).awaitsRoll

@@ -35,7 +35,8 @@ struct FencedCloud: Cloud {
             loadBalancers: own.loadBalancers.map { FencedLoadBalancers(base: $0, cloud: self) },
             floatingAddress: own.floatingAddress.map { FencedFloatingAddress(base: $0, cloud: self) },
             volumes: own.volumes.map { FencedVolumes(base: $0, cloud: self) },
-            issuers: own.issuers.map { FencedIssuers(base: $0, cloud: self) })
+            issuers: own.issuers.map { FencedIssuers(base: $0, cloud: self) },
+            existingHosts: own.existingHosts.map { FencedExistingHosts(base: $0, cloud: self) })
     }
 
     // MARK: Reads
@@ -196,6 +197,16 @@ private struct FencedIssuers: IssuerService {
     }
     func withdrawIssuers(_ cluster: ClusterIdentity, providers: [String], stores: [String]) async throws {
         try await cloud.acting(for: FencedCloud.request) { try await base.withdrawIssuers(cluster, providers: providers, stores: stores) }
+    }
+}
+
+private struct FencedExistingHosts: ExistingHostService {
+    let base: any ExistingHostService
+    let cloud: FencedCloud
+
+    func keepsData(of machine: String, in cluster: ClusterIdentity) async -> Bool { await base.keepsData(of: machine, in: cluster) }
+    func markHosts(of cluster: ClusterIdentity) async throws {
+        try await cloud.acting(for: FencedCloud.request) { try await base.markHosts(of: cluster) }
     }
 }
 

@@ -28,10 +28,15 @@ struct LossChecks {
         let volumes = plan.mayEndPods ? Planner.refusedVolumes(plan, seen: seen) : []
         guard let first = volumes.first else { return nil }
         let causes = volumes.map { "the volume of claim \($0.namespace)/\($0.claim) is on the disk of \($0.nodes.joined(separator: ", "))" }
+        let isOutOfReach = seen.cloud.silentMachines.isSuperset(of: volumes.flatMap(\.nodes))
+        let remedy =
+            isOutOfReach
+            ? "bring the host back, or go on without the volume, whose data stays on the host"
+            : "copy the data and delete the claim, or allow its loss"
         let error = SlipwayError(
             .refused, at: first.nodes.first.map { Address(.node, $0) }, doing: "planning its removal",
             cause: causes.joined(separator: "; "),
-            hint: "copy the data and delete the claim, or allow its loss: \(command(with: [.deleteVolumes]))")
+            hint: "\(remedy): \(command(with: [.deleteVolumes]))")
         return .needsConsent([.deleteVolumes], error)
     }
 

@@ -19,7 +19,7 @@ extension Phases {
     /// Nil for a command that verifies its result elsewhere.
     private var goal: Goal? {
         switch run.command {
-        case .create, .update, .amend, .apply, .rotateKeys, .restore, .patch, .deleteMachine, .deletePool: .stepsOnly
+        case .create, .update, .amend, .apply, .rotateKeys, .restore, .patch, .deleteMachine, .deletePool, .cleanHost: .stepsOnly
         case .roll(let selection): .rolled(selection)
         case .applyPhases, .upgrade, .reconcile, .rotateMachines: .rolled(.differing)
         case .stop: .allStopped

@@ -69,6 +69,7 @@ extension Phases {
     ///   - formerURL: the API's URL in the kubeconfigs that were exported before the command.
     func verify(_ results: [OperationResult], isResumed: Bool, formerURL: String?) async throws {
         let plans = results.map(\.plan)
+        try await recordHosts()
         try await deleteStaleNodes()
         try await verifyMachines(after: results)
         try await markMachinesFinished()

@@ -22,6 +22,7 @@ extension Cluster {
         cluster.spec.kubernetesVersion = spec.kubernetesVersion ?? stored.spec.kubernetesVersion
         cluster.spec.assets.keepVersions(of: stored.spec)
         cluster.spec.network.egress = spec.network.egress ?? stored.spec.network.egress
+        cluster.spec.cloud.hosts?.firewall = spec.cloud.hosts?.firewall ?? stored.spec.cloud.hosts?.firewall
         // A different pod network has its own policy enforcer.
         let changesNetwork = stored.spec.network.connectsPods && !spec.network.connectsPods
         if spec.hasDefaultAddons, let kept = stored.spec.addons?.filter({ !changesNetwork || $0.name != AddonSpec.networkPolicies }) {

@@ -5,22 +5,28 @@ extension ClusterState {
     /// Returns the edits that take a machine's host out of the spec.
     func removalAdvice(forHostOf machine: MachineEntry) -> String { desired.spec.removalAdvice(forHostOf: machine.design) }
 
-    /// Returns how to continue without a host that doesn't respond, or nil for the only control plane host.
-    public func adviceForSilentHost(of machine: MachineEntry) -> Advice? {
-        let members = machine.role == .controlPlane ? machines.controlPlane.count : nil
-        guard members != 1 else { return nil }
+    /// Returns how to continue without a host that doesn't respond, or nil if no control plane host would be left.
+    /// - Parameter silent: all machines that don't respond. The advice for a control plane host covers the others, too.
+    public func adviceForSilentHost(of machine: MachineEntry, among silent: Set<String>) -> Advice? {
+        let members = machine.role == .controlPlane ? machines.controlPlane : []
+        let lost = [machine] + members.filter { $0.name != machine.name && silent.contains($0.name) }
+        guard lost.count != members.count else { return nil }
         let next: Advice =
-            members == 2
-            ? "etcd has no quorum without it, so then restore a backup: \(slipway: "restore cluster \(name)")"
-            : "then run: \(slipway: "update cluster \(name) --yes")"
-        return "if \(machine.host.map { "\($0.address)" } ?? "it") is gone for good, \(removalAdvice(forHostOf: machine)): "
-            + "\(slipway: "edit cluster \(name)"); \(next)"
+            members.isEmpty || EtcdQuorum(voters: members.count).isMet(by: members.count - lost.count)
+            ? "then run: \(slipway: "update cluster \(name) --yes")"
+            : "etcd has no quorum without \(lost.count == 1 ? "it" : "them"), so then restore a backup: \(slipway: "restore cluster \(name)")"
+        let edits = HostRemoval(desired.spec).adviceIfGone(lost.compactMap { $0.host?.address })
+        return "\(edits): \(slipway: "edit cluster \(name)"); \(next)"
     }
 }
 
 extension ClusterSpec {
     func removalAdvice(forHostOf machine: DesiredMachine) -> String {
-        let pool = poolNames.first { hosts(of: $0)?.contains { $0.address == machine.host?.address } == true }
-        return pool.map(hostRemovalAdvice(in:)) ?? Self.plainHostRemoval
+        HostRemoval(self).advice(for: [machine.host?.address].compactMap(\.self))
     }
+}
+
+extension CloudObservation {
+    /// The machines whose hosts don't respond.
+    public var silentMachines: Set<String> { Set(machines.filter { $0.isSilent == true }.map(\.name)) }
 }

@@ -119,13 +119,27 @@ public struct HealthWarnings: Sendable {
     }
 
     private var strandedVolumes: [Warning] {
-        (probes.api?.strandedVolumes ?? []).map { volume in
-            let cause = "no node can mount the volume of claim \(volume.namespace)/\(volume.claim), so its pod can't start"
-            let affinity = "to see the volume's node affinity: \(state.kubectl) describe pv"
-            guard volume.isOfMachine else { return warning(.strandedVolume, cause, "add a machine in the volume's zone; \(affinity)") }
-            let follows = volume.followsHost == true && desired.spec.cloud.provider.traits.usesExistingHosts
-            let rejoin = follows ? "list its host in the spec again and update the cluster; " : ""
-            return warning(.strandedVolume, cause, "\(rejoin)if its machine is gone for good, give the pod a new claim; \(affinity)")
+        let waiting = (observation.cluster.waitingVolumes ?? [:]).sorted { $0.key < $1.key }
+        let names = Set(waiting.flatMap(\.value).map(\.folder.volume))
+        let others = (probes.api?.strandedVolumes ?? []).filter { !names.contains($0.folder?.volume ?? "") }
+        return waiting.flatMap(warnings(onVolumesOf:_:))
+            + others.map { volume in
+                let cause = "no node can mount the volume of claim \(volume.namespace)/\(volume.claim), so its pod can't start"
+                let affinity = "to see the volume's node affinity: \(state.kubectl) describe pv"
+                guard volume.isOfMachine else { return warning(.strandedVolume, cause, "add a machine in the volume's zone; \(affinity)") }
+                let follows = volume.followsHost == true && desired.spec.cloud.provider.traits.usesExistingHosts
+                let rejoin = follows ? "list its host in the spec again and update the cluster; " : ""
+                return warning(.strandedVolume, cause, "\(rejoin)if its machine is gone for good, give the pod a new claim; \(affinity)")
+            }
+    }
+
+    private func warnings(onVolumesOf machine: String, _ volumes: [WaitingVolume]) -> [Warning] {
+        guard let design = state.machines[machine]?.design else { return [] }
+        return volumes.map { volume in
+            guard volume.isReady else { return warning(.strandedVolume, volume.cause(on: design), state.remedy(for: volume.folder)) }
+            return warning(
+                .strandedVolume, "\(machine) hasn't taken over \(volume.folder.title) yet",
+                "run: \(slipway: "update cluster \(state.name) --yes")")
         }
     }
 
@@ -194,6 +208,8 @@ public struct HealthWarnings: Sendable {
     private var zones: Warning? {
         let zones = Set(state.machines.controlPlane.map(\.zone))
         guard zones.count == 1, let zone = zones.first else { return nil }
+        // Hosts without zones may be anywhere.
+        if let hosts = desired.spec.controlPlane.hosts, hosts.count > 1, hosts.allSatisfy({ $0.zone == nil }) { return nil }
         return warning(
             .singleZone, "the whole control plane is in zone \(zone), so the API won't survive its loss",
             "for production, give the control plane three machines in three zones: \(slipway: "edit cluster \(state.name)")")

@@ -47,7 +47,10 @@ extension Validation.View {
         let traits = state.desired.spec.cloud.provider.traits
         guard traits.createsMachines else {
             let first = reason.advice.flatMap { $0.logins.isEmpty ? $0 : nil } ?? "restart the host or its sshd from its console"
-            if entry.role == .controlPlane, state.machines.controlPlane.count == 2, let advice = state.adviceForSilentHost(of: entry) {
+            let silent = Set(controlPlane.map(\.name).filter { observation.hosts[$0]?.facts == nil })
+            if entry.role == .controlPlane, controlPlane.count == 2 || silent.count > 1,
+                let advice = state.adviceForSilentHost(of: entry, among: silent)
+            {
                 return "\(first); \(advice)"
             }
             return "\(first)\(replacement(of: entry), after: "; if it is lost for good, ")"

@@ -147,7 +147,25 @@ public enum Validation {
                     Address(.machine, machine.name), "the cloud has it under this cluster's tags, but it is not in the state",
                     "see what an update would do with it: \(slipway: "update cluster \(state.name)")")
             }
-            return Condition(.machines, "\(entries.count) of \(entries.count) machines run", problems)
+            return Condition(.machines, "\(entries.count) of \(entries.count) machines run", removedHosts() + problems)
+        }
+
+        /// Returns the removed hosts that are up, and may serve the cluster's old data or run its old pods.
+        private func removedHosts() -> [Problem] {
+            state.removedHosts.compactMap { record in
+                let (address, machine) = (Address(.host, record.address), record.machine.name)
+                switch observation.cloud.hostConditions?[machine] {
+                case .running?:
+                    return Problem(
+                        address, "it was removed, but still runs the cluster's services as \(machine)",
+                        "clean it: \(slipway: "clean host \(state.name) \(record.address) --yes")")
+                case .locked?:
+                    return Problem(
+                        address, "it was removed and is up again, but refuses the login, so it may still run as \(machine)",
+                        "fix the login; or \(state.adviceToCleanByHand(record.address))")
+                case .silent?, .idle?, .wiped?, nil: return nil
+                }
+            }
         }
 
         func logins() -> Condition {

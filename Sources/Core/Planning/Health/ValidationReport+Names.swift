@@ -18,6 +18,9 @@ extension ValidationReport.Warning {
         case dnsSpread = "dns-spread"
         case evenControlPlane = "even-control-plane"
         case singleZone = "single-zone"
+        case removedHost = "removed-host"
+        case openPorts = "open-ports"
+        case lostImage = "lost-image"
 
         public var description: String { rawValue }
     }

@@ -54,6 +54,13 @@ public struct ValidationReport: Codable, Sendable, Equatable {
         public var address: Address
         public var cause: String
         public var remedy: Advice
+
+        public init(name: Name, address: Address, cause: String, remedy: Advice) {
+            self.name = name
+            self.address = address
+            self.cause = cause
+            self.remedy = remedy
+        }
     }
 
     /// A problem that no other problem explains.

@@ -28,7 +28,16 @@ extension PlanningInput {
 
     /// The addresses of hosts that are in use as machines, or about to be.
     var takenHosts: Set<IPv4Address> {
-        Set(state.machines.values.filter { !$0.isLost(seen: seen.machines[$0.name]) }.compactMap { $0.host?.address })
+        let taken = state.machines.values.filter { !$0.isLost(seen: seen.machines[$0.name]) || hostCondition(of: $0.name)?.hasData == true }
+        return Set(taken.compactMap { $0.host?.address })
+    }
+
+    func hostCondition(of machine: String) -> HostCondition? { observation.cloud.hostConditions?[machine] }
+
+    /// Returns how to continue without the machine's host, if that doesn't respond.
+    func adviceIfSilent(_ machine: MachineEntry) -> Advice? {
+        guard seen.machines[machine.name]?.isSilent == true else { return nil }
+        return state.adviceForSilentHost(of: machine, among: observation.cloud.silentMachines)
     }
 
     /// Returns whether the machine's host is due for release and isn't in service, because setup never finished or removal has begun. Plans

@@ -50,6 +50,7 @@ public struct Prediction {
         case .cloud(.deleteMachine):
             records[name] = nil
             observation.hosts[name] = nil
+            observation.cloud.hostConditions?[name] = nil
             state.apply(.machineGone(name: name))
         case .cloud(.setRoute(let range, let machine)): observation.cloud.routes["\(range)"] = machine
         case .cloud(.deleteRoute(let range)): observation.cloud.routes["\(range)"] = nil

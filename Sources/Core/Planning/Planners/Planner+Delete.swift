@@ -28,15 +28,19 @@ extension Planner {
             marked = builder.add(
                 Address(.state, "deleting"), .record(.markDeleting), reason: Reason("delete", new: "begun; only delete works from here on"))
         }
+        let conditions = observation.hostConditions ?? [:]
         let names = Set(observation.machines.map(\.name)).union(state.map { Set($0.machines.keys) } ?? [])
+            .union(conditions.filter(\.value.hasData).keys)
         var deleted: [String?] = [marked]
         let records = observation.machines.keyed(by: \.name)
         for name in names.sorted() {
             let record = records[name]
+            let isSilent = record?.isSilent == true || conditions[name]?.responds == false
+            let status = isSilent ? "does not answer" : record?.status.rawValue ?? (conditions[name]?.hasData == true ? "removed" : nil)
             deleted.append(
                 builder.add(
                     Address(.machine, name), .cloud(.deleteMachine), after: [marked], guards: [.ownership],
-                    reason: Reason("delete", old: record?.status.rawValue ?? "known to the state only")))
+                    reason: Reason("delete", old: status ?? "known to the state only")))
         }
         let unused = deleted
         for volume in volumes where deletingVolumes && volume.isOwned {
@@ -66,10 +70,31 @@ extension Planner {
                 Address(.state, cluster.name), .record(.forgetCluster), after: deleted,
                 reason: Reason("state and secrets", old: "stored"))
         }
-        return Plan(
+        var plan = Plan(
             intent: .delete, cluster: cluster, steps: builder.steps,
-            warnings: volumeWarnings(on: volumes, deletingVolumes: deletingVolumes),
+            warnings: volumeWarnings(on: volumes, deletingVolumes: deletingVolumes) + hostWarnings(state, observation),
             givesHostsBack: provider.traits.usesExistingHosts)
+        plan.noteUntouchedHosts(in: observation)
+        return plan
+    }
+
+    /// Returns the error for listed hosts that don't respond, or nil if there are none. Deleting the others first would take the cluster
+    /// down, and still fail.
+    public static func refusal(ofSilentHostsIn observation: CloudObservation, deleting cluster: String) -> SlipwayError? {
+        let hosts = observation.machines.filter { $0.isSilent == true && observation.hostConditions?[$0.name] == nil }.map(\.loginAddress)
+        guard !hosts.isEmpty else { return nil }
+        return SlipwayError(
+            .unreachable, at: Address(.cluster, cluster), doing: "planning the deletion",
+            cause: "these hosts don't answer, and can't be cleaned: \(hosts.sorted().map(\.description).joined(separator: ", "))",
+            hint: "bring them back, or leave them as they are: \(slipway: "delete cluster \(cluster) --forget-machines --yes")")
+    }
+
+    /// The state is the only record of removed hosts, so this is the last time that they are named.
+    private static func hostWarnings(_ state: ClusterState?, _ observation: CloudObservation) -> [Advice] {
+        let left = (state?.removedHosts ?? []).filter { observation.hostConditions?[$0.machine.name]?.responds != true }
+        return left.map {
+            "\($0.address) was removed earlier and still can't be cleaned; if it comes back, run slipway-clean-host --yes on it"
+        }
     }
 
     /// Returns warnings about the volumes that are kept.

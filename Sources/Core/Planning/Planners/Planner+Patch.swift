@@ -8,13 +8,16 @@ public enum PatchObstacle: String, Sendable {
     case notReady = "its node isn't ready"
     case silent = "it doesn't respond"
     case rolling = "a rolling update of it is unfinished"
+    /// The updates that apt does know of are installed all the same.
+    case archive = "apt couldn't read all of its package archives"
 
     /// Whether the machine runs but doesn't work, so that no command is sure to help.
     public var isBroken: Bool { self == .notReady || self == .silent }
 
     /// Returns the command that removes the obstacle, or explains it if the machine is broken.
-    public func command(on cluster: String) -> Advice {
+    public func command(on cluster: String, machine: String) -> Advice {
         switch self {
+        case .archive: "\(slipway: "ssh \(cluster) \(machine) -- apt-get update")"
         case .differs, .notRunning: "\(slipway: "update cluster \(cluster) --yes")"
         case .notReady, .silent: "\(slipway: "validate cluster \(cluster)")"
         case .rolling: "\(slipway: "rolling-update cluster \(cluster) --yes")"
@@ -58,8 +61,10 @@ private struct Patch {
         var machines: [MachineEntry] = []
         for machine in input.state.machines.values.sorted(by: { (rank($0), $0.name) < (rank($1), $1.name) }) {
             guard interrupted.contains(machine.name) || pending.keys.contains(machine.name) else { continue }
+            if updates(of: machine)?.problem != nil { skipped[machine.name] = .archive }
             if let obstacle = obstacles[machine.name] {
-                warnings.append("\(machine.name) is skipped, because \(obstacle.rawValue): \(obstacle.command(on: name))")
+                warnings.append(
+                    "\(machine.name) is skipped, because \(obstacle.rawValue): \(obstacle.command(on: name, machine: machine.name))")
                 let isUpToDate = updates(of: machine).map { !$0.needsUpgrade && !$0.needsReboot && $0.problem == nil } ?? false
                 if !isUpToDate { skipped[machine.name] = obstacle }
             } else if interrupted.contains(machine.name) || updates(of: machine).map({ $0.needsUpgrade || $0.needsReboot }) == true {
@@ -108,7 +113,7 @@ private struct Patch {
         for machine in interrupted { found[machine] = nil }
         for machine in input.state.machines.controlPlane {
             guard let obstacle = found[machine.name] else { continue }
-            let advice = input.seen.machines[machine.name]?.isSilent == true ? input.state.adviceForSilentHost(of: machine) : nil
+            let advice = input.adviceIfSilent(machine)
             throw SlipwayError(
                 .refused, at: Address(.machine, machine.name), doing: "planning the patch",
                 cause: "the control plane must be healthy first, and \(obstacle.rawValue)",

@@ -26,7 +26,9 @@ extension Observation {
             state.machines[node.name] == nil && (node.annotations[DesiredNode.labelsAnnotation] != nil || !node.isAdmitted)
         }
         guard !unlisted.isEmpty else { return [] }
-        let existing = Set(cloud.machines.filter { $0.status != .terminated }.map(\.name))
+        // A removed host that has come back is cleaned first, or its kubelet would register again.
+        let returned = (cloud.hostConditions ?? [:]).filter(\.value.responds).keys
+        let existing = Set(cloud.machines.filter { $0.status != .terminated }.map(\.name)).union(returned)
         return unlisted.map(\.name).filter { !existing.contains($0) }
     }
 }

@@ -22,7 +22,9 @@ public struct StateRebuild: Sendable {
         state.etcd = try NetworkMarks.etcd(tags, of: cluster.name)
         state.highWater = try NetworkMarks.highWater(tags, of: cluster.name)
         let listed = desired.spec.listedHosts
-        for record in cloud.machines {
+        let hosts = HostRecord.all(inTag: tags[Tag.hosts])
+        state.formerHosts = hosts.filter { $0.status != .inUse }.nilIfEmpty
+        for record in cloud.machines where !isFormer(record.name) {
             var entry = try Self.entry(record, of: cluster)
             if !listed.isEmpty {
                 var host = listed[record.loginAddress] ?? desired.spec.withLoginDefaults(HostSpec(address: record.loginAddress))
@@ -37,7 +39,14 @@ public struct StateRebuild: Sendable {
             }
             enter(entry)
         }
+        // Without a quorum, nothing else names the control plane hosts that don't respond.
+        for record in hosts where record.status == .inUse && state.machines[record.machine.name] == nil {
+            enter(record.machine)
+            if record.machine.host.flatMap({ listed[$0.address] }) == nil { lost.append(record.machine.name) }
+        }
     }
+
+    private func isFormer(_ machine: String) -> Bool { state.formerHosts?.contains { $0.machine.name == machine } == true }
 
     private static func entry(_ record: MachineRecord, of cluster: ClusterIdentity) throws -> MachineEntry {
         guard let pool = record.tags[Tag.pool], let podCIDR = record.tags[Tag.podCIDR].flatMap({ IPv4CIDR($0) }),
@@ -68,6 +77,7 @@ public struct StateRebuild: Sendable {
     public mutating func keepMarks(of old: ClusterState) {
         if state.etcd.isBehind(old.etcd) { state.etcd = old.etcd }
         state.highWater.merge(old.highWater) { max($0, $1) }
+        state.formerHosts = state.formerHosts ?? old.formerHosts
     }
 
     private mutating func enter(_ entry: MachineEntry) {
@@ -90,7 +100,7 @@ public struct StateRebuild: Sendable {
     mutating func add(_ nodes: [NodeObservation]) {
         self.nodes = nodes
         let taken = Set(state.machines.values.compactMap(\.providerID))
-        for node in nodes.sorted(by: { $0.name < $1.name }) where state.machines[node.name] == nil {
+        for node in nodes.sorted(by: { $0.name < $1.name }) where state.machines[node.name] == nil && !isFormer(node.name) {
             // Skip nodes that were joined manually.
             guard let pool = node.labels[DesiredNodes.poolLabel] else { continue }
             // A kubelet can change its node's labels, but not its name.

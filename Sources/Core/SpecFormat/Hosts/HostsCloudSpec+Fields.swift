@@ -20,6 +20,10 @@ extension HostsCloudSpec {
             "loadBalancerAddresses", \.loadBalancerAddresses, .addressRange,
             "Free addresses on the hosts' LAN for the add-on load-balancer, for example 192.168.1.240-192.168.1.250."),
         SpecField("tunnel", \.tunnel, TunnelSpec.fields, example: "{port: 8472, mtu: 1450}"),
+        SpecField(
+            "firewall", \.firewall, .flag, without: "true for a new cluster", isKept: true,
+            "Whether only the cluster reaches etcd, kubelet and the health ports, and access.api limits the API. "
+                + "Absent: true for a new cluster, and unchanged for an existing one."),
     ]
 }
 

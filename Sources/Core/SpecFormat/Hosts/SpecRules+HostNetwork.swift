@@ -1,6 +1,6 @@
 import ClusterModel
 
-/// Rules for the addresses that a cluster on hosts adds to their network, and for the encryption of its tunnel.
+/// Rules for the addresses that a cluster on hosts adds to their network, for its firewall and for the encryption of its tunnel.
 extension SpecRules {
     mutating func checkHostNetwork() {
         guard let settings = spec.cloud.hosts else { return }
@@ -8,6 +8,7 @@ extension SpecRules {
         checkRouterID(settings)
         checkLoadBalancerAddresses(settings)
         checkEncryption(settings)
+        checkFirewall(settings)
     }
 
     private var hostAddresses: [IPv4Address] { hostLists.flatMap(\.hosts).flatMap { [$0.address, $0.clusterAddress ?? $0.address] } }
@@ -51,6 +52,13 @@ extension SpecRules {
         }
         if !spec.hasDefaultAddons, index == nil {
             warning(path, "nothing uses these addresses", "add {name: \(AddonSpec.loadBalancer)} to addons", related: [.addons])
+        }
+    }
+
+    private mutating func checkFirewall(_ settings: HostsCloudSpec) {
+        let path = FieldPath.hostsSettings.field("firewall")
+        if settings.firewall == false, !spec.access.api.isEmpty {
+            warning(.accessAPI, "the hosts' firewall is off: these ranges have no effect", "set \(path) to true", related: [path])
         }
     }
 

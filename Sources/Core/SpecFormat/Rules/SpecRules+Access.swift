@@ -90,7 +90,7 @@ extension SpecRules {
     mutating func checkAccess() {
         let access = spec.access
         if let note = cloud.accessWarning {
-            if !access.api.isEmpty { warning(.accessAPI, note) }
+            if !access.api.isEmpty, !cloud.listsHosts { warning(.accessAPI, note) }
             if !access.ssh.isEmpty { warning(.accessSSH, note) }
         }
         var seen: Set<String> = []

@@ -48,8 +48,17 @@ public enum StateJSONSchema {
                 "deleting": SchemaBuilder.flag("A delete began."), "movingTo": SchemaBuilder.text("The store that it is being moved to."),
                 "account": SchemaBuilder.text("The account or the host that its machines were created in."),
                 "rolling": ordinals, "restoring": restore, "begunPlan": SchemaBuilder.text("Digest of the plan file that was begun last."),
-                "issuers": issuers,
-            ], optional: ["network", "movingTo", "account", "rolling", "restoring", "begunPlan", "issuers"])
+                "issuers": issuers, "formerHosts": SchemaBuilder.list(of: hostRecord, "The user's hosts that have left the cluster."),
+            ], optional: ["network", "movingTo", "account", "rolling", "restoring", "begunPlan", "issuers", "formerHosts"])
+    }
+
+    private static var hostRecord: JSONValue {
+        SchemaBuilder.object(
+            [
+                "machine": machine, "status": SchemaBuilder.choice(HostRecord.Status.allCases.map(\.rawValue), "What became of the host."),
+                "keys": SchemaBuilder.map(
+                    of: SchemaBuilder.list(of: name, "Their IDs."), "The keys that a removed host may have, by kind."),
+            ], optional: ["keys"], "A host, with the machine that it was last.")
     }
 
     private static var issuers: JSONValue {
@@ -158,7 +167,7 @@ public enum StateJSONSchema {
                 "machineGone": SchemaBuilder.object(["name": name]), "deleting": SchemaBuilder.object([:]),
                 "moving": SchemaBuilder.object(["to": name], optional: ["to"]), "account": only(name),
                 "rolling": only(ordinals, optional: true), "restoring": only(restore, optional: true),
-                "planBegun": only(name), "issuers": only(issuers),
+                "planBegun": only(name), "issuers": only(issuers), "hostLeft": only(hostRecord),
             ], "A change of the state.")
     }
 

@@ -35,7 +35,7 @@ struct VolumeObject: WatchedObject {
     var metadata: ObjectMetadata
     var spec: Spec
     var status: Status?
-    private let isHostVolume: Bool
+    private let hostFolder: HostVolume.Folder?
 
     private enum CodingKeys: CodingKey { case metadata, spec, status }
 
@@ -45,7 +45,7 @@ struct VolumeObject: WatchedObject {
         spec = try container.decode(Spec.self, forKey: .spec)
         status = try container.decodeIfPresent(Status.self, forKey: .status)
         // Decoding a whole object is slow, and a cloud's volumes never qualify.
-        isHostVolume = try (spec.hostPath ?? spec.local) != nil && HostVolume(JSONValue(from: decoder)) != nil
+        hostFolder = (spec.hostPath ?? spec.local) == nil ? nil : HostVolume(try JSONValue(from: decoder))?.folder
     }
 }
 
@@ -59,7 +59,7 @@ extension VolumeObject {
         var volume = BoundVolume(
             namespace: claim.namespace ?? "", claim: claim.name ?? "", nodes: reach.nodes(fitting: terms),
             isOfMachine: terms.contains { $0.expressions.contains(where: \.selectsMachines) })
-        if isHostVolume { volume.followsHost = true }
+        if let hostFolder { (volume.followsHost, volume.folder) = (true, hostFolder) }
         return volume
     }
 }

@@ -37,6 +37,10 @@ public struct MachineProbe: Sendable {
     public var components: [NodeService] = []
     /// The API's address in users' kubeconfigs.
     public var apiURL: String?
+    /// A name or address at which only the API servers of `controlPlane` may answer.
+    public var apiName: String?
+    /// The names of the control plane's machines.
+    public var controlPlane: [String] = []
     /// An address that only one machine may hold.
     public var floatingAddress: IPv4Address?
     /// Whether the machine's disks, restarts and drop-ins are tested.
@@ -67,6 +71,7 @@ public struct MachineProbe: Sendable {
             ("API_URL", apiURL), ("FLOATING", floatingAddress?.description), ("WATCHED", testsItself ? Self.watchedUnits : nil),
             ("DNS_QUERY", Self.serviceQuery), ("ROOT_QUERY", Self.rootQuery), ("RESOLV_CONF", NodePaths.podResolvConf),
             ("UNITS", components.compactMap { unit in ports[unit].map { "\(unit.rawValue),\($0)" } }.joined(separator: " ")),
+            ("API_NAME", apiName), ("CONTROL_PLANE", controlPlane.joined(separator: " ")),
             ("DISKS", disks.joined(separator: " ")), ("API_SERVERS", servers.joined(separator: " ")),
         ]
         let name = HostScript.Name.probe(
@@ -89,6 +94,7 @@ public struct MachineProbe: Sendable {
         result.restarting = result.restarting.filter { Self.isWatched($0.key) }
         result.apiServers = result.apiServers.filter { apiServers[$0.key] != nil }
         result.dropIns = result.dropIns.filter { Self.isWatched($0.unit) }
+        if apiName == nil { result.foreignAPIServers = [] }
         if floatingAddress == nil { result.holdsFloatingAddress = nil }
         return result
     }
@@ -187,6 +193,8 @@ extension MachineProbe {
         /// The response code of each DNS server that answered with an error, by address.
         public var dnsErrors: [String: Int] = [:]
         public var reachesAPIURL = true
+        /// The addresses behind `apiName` at which an API server has a certificate of this cluster, but is none of its machines.
+        public var foreignAPIServers: [IPv4Address] = []
         /// Nil if it wasn't tested.
         public var holdsFloatingAddress: Bool?
         /// Whether each DNS server resolved the `kubernetes` Service, by address.
@@ -222,6 +230,8 @@ extension MachineProbe {
                 case ("down", 2): isKubeletListening = false
                 case ("restarting", 3): restarting[words[1]] = Int(words[2])
                 case ("api-url", 2): reachesAPIURL = words[1] == "ok"
+                case ("foreign-api", 2):
+                    if foreignAPIServers.count < 8, let address = IPv4Address(words[1]) { foreignAPIServers.append(address) }
                 case ("floating", 2): holdsFloatingAddress = words[1] == "held"
                 case ("addresses", 2): usedAddresses = Int(words[1]) ?? 0
                 case ("unit", 5):

@@ -28,14 +28,21 @@ public struct HostInventory: Sendable, Hashable {
     public var listed: [IPv4Address: HostSpec]
     /// The addresses of the hosts that the spec lists for the control plane.
     public var controlPlane: Set<IPv4Address> = []
-    /// The edits that take each listed host out of the spec.
-    private var removals: [IPv4Address: String] = [:]
+    public private(set) var removal = HostRemoval()
+    /// Whether the cluster's DNS forwards queries to the hosts' name servers.
+    public var forwardsDNS = false
+    /// Whether the hosts close the cluster's ports to everyone else. A cluster that has no state yet will, unless its spec says no.
+    public var closesPorts = false
+    /// The ranges that may reach the API besides the cluster itself, if the ports are closed. Empty allows everyone.
+    public var apiSources: [IPv4CIDR] = []
     /// The state's highest ordinals, by pool.
     public var highWater: [String: Int] = [:]
     /// The cluster, or nil if there is no state. Only the hosts themselves then record which cluster they belong to.
     public var cluster: ClusterIdentity?
     /// The members by machine name.
     public var members: [String: Member] = [:]
+    /// The hosts that were removed and not cleaned yet, by the name of their former machine.
+    public var removed: [String: Member] = [:]
     /// Whether the user confirmed that unresponsive hosts are gone for good, although the spec lists them.
     public var forgetsUnreachableHosts = false
     /// Whether an observation without a state skips unresponsive hosts. Skipped hosts are not treated as deleted.
@@ -60,10 +67,10 @@ public struct HostInventory: Sendable, Hashable {
         enforcesNetworkPolicies = spec.addons?.contains { $0.name == AddonSpec.networkPolicies } ?? false
         listed = spec.listedHosts
         controlPlane = Set((spec.controlPlane.hosts ?? []).map(\.address))
-        for pool in spec.poolNames {
-            let advice = spec.hostRemovalAdvice(in: pool)
-            for host in spec.hosts(of: pool) ?? [] { removals[host.address] = advice }
-        }
+        removal = HostRemoval(spec)
+        forwardsDNS = spec.lists(addon: AddonSpec.dns) || state == nil && spec.hasDefaultAddons
+        closesPorts = settings.firewall ?? (state == nil)
+        apiSources = spec.access.api
         highWater = state?.highWater ?? [:]
         cluster = state?.identity
         for entry in (state?.followingHosts(of: spec).machines ?? [:]).values {
@@ -71,10 +78,10 @@ public struct HostInventory: Sendable, Hashable {
             member.host = listed[member.host.address] ?? member.host
             members[entry.name] = member
         }
+        for record in state?.formerHosts(following: spec) ?? [] where record.status == .removed {
+            removed[record.machine.name] = Member(record.machine)
+        }
     }
-
-    /// Returns the edits that take a host out of the spec.
-    public func removalAdvice(forHostAt address: IPv4Address) -> String { removals[address] ?? ClusterSpec.plainHostRemoval }
 }
 
 extension ClusterState {
@@ -91,6 +98,7 @@ extension ClusterState {
     /// Saves each host's login in its machine entry, because a host is cleaned up after it has been removed from the spec.
     mutating func keepLogins(of new: Cluster) {
         machines = followingHosts(of: new.spec).machines
+        formerHosts = formerHosts(following: new.spec)
         let listed = new.spec.listedHosts
         for (name, entry) in machines {
             guard let line = entry.host.flatMap({ listed[$0.address] }) else { continue }

@@ -14,6 +14,8 @@ public struct HostsCloudSpec: Codable, Sendable, Hashable {
     /// Free addresses on the hosts' LAN for Services of type LoadBalancer.
     public var loadBalancerAddresses: IPv4Range?
     public var tunnel: TunnelSpec
+    /// Whether the hosts close the cluster's ports to everyone else. Nil for a cluster that an older Slipway created, whose ports are open.
+    public var firewall: Bool?
 
     public init(login: HostLogin = HostLogin(), network: IPv4CIDR? = nil, apiAddress: String? = nil, tunnel: TunnelSpec = TunnelSpec()) {
         self.login = login
@@ -94,6 +96,6 @@ extension CloudTraits {
         zoneExample: "rack-1", machineRangePrefixes: 0...32, reservedAddresses: nil, sharesAPIAddress: false, hostKeysAreSeeds: false,
         sharesHost: false, alwaysHasEgress: true, usesExistingHosts: true, hasSpotInstances: false,
         machinesHaveRoles: false, isCheckedInPreview: false, cloudController: nil,
-        accessWarning: "the hosts' own firewalls decide who reaches them: these ranges have no effect",
+        accessWarning: "Slipway never limits who reaches SSH on hosts: these ranges have no effect",
         changesNetworkPart: { _, desired, _ in desired != nil }, title: "your own hosts", proxiesAPILocally: true)
 }

@@ -9,6 +9,8 @@ package struct AbsentMachines: Sendable {
     /// The machines that were down when the plan was created, and that it doesn't start.
     private var down: Set<String> = []
     private var started: Set<String> = []
+    /// The machines whose existing hosts didn't respond when the plan was created.
+    private(set) var silent: Set<String> = []
     /// A signal for each machine that the plan removes.
     private var removals: [String: Interrupt] = [:]
 
@@ -19,6 +21,7 @@ package struct AbsentMachines: Sendable {
         self.started = started
         removals = Dictionary(uniqueKeysWithValues: removed.map { ($0, Interrupt()) })
         guard let seen else { return }
+        silent = seen.cloud.silentMachines
         let unreached = removed.subtracting(seen.machines { $0.login == .works })
         down = seen.machines { $0.power == .stopped }.union(unreached).subtracting(started)
     }

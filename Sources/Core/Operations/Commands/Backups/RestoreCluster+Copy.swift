@@ -48,6 +48,7 @@ extension RestoreCluster {
     func begin(_ name: String, as original: Original, spec: Cluster?, yes: Bool) async throws {
         var desired = try spec.map { try Self.copySpec($0, of: original.record.desired) } ?? original.record.desired
         desired.metadata.name = name
+        if desired.spec.cloud.hosts?.firewall == nil { desired.spec.cloud.hosts?.firewall = true }
         desired = desired.versioningSecretFiles(with: original.secrets)
         desired = try await desired.renderingManifests(with: original.secrets, stored: original.record.desired)
         // Two clusters cannot share a DNS name, so the original keeps it.

@@ -17,7 +17,7 @@ public struct RestoreCluster: Sendable {
     /// Resumes the restore if it was interrupted or failed. Once the cluster matches its spec, the same command starts a new restore.
     /// - Parameters:
     ///   - source: another cluster whose backup to restore, which makes this cluster a copy of it.
-    ///   - spec: the spec of a new copy. Nil uses that of the backup.
+    ///   - spec: the spec of a new copy, or else one that replaces the stored spec. Nil changes nothing.
     ///   - wanted: a backup's id, or the path of a file created by `etcdctl snapshot save`. Nil restores the newest available data.
     /// - Throws: `.notFound` if there is no such backup; any error from planning or the run.
     public func callAsFunction(
@@ -35,14 +35,21 @@ public struct RestoreCluster: Sendable {
                 try await recreate(name, wanted, yes: yes)
             }
         }
-        _ = try await context.recoveredState(of: name)
+        let file = source == nil ? spec : nil
+        _ = try await context.recoveredState(of: name, spec: file)
         return try await context.locked(name, "restore") { session in
             var context = context
-            let state = try await session.known()
+            var state = try await session.known()
+            if let file {
+                let desired = try await context.identifyingMovedHosts(in: file.resolved(as: state.desired), state: state)
+                try Planner.checkUnchangeable(state, desired: desired)
+                state = state.followingHosts(of: desired.spec).showing(desired)
+            }
             let secrets = try await context.secretsIfCreated(of: state, doing: "planning the restore")
             let machines = try await ControlPlaneMachines(admitting: state, secrets: secrets, context: context)
             // This plan adds the other members and starts everything else. Only then is it known which nodes the backup brought back.
             var run = PlanRun(command: .restore, planners: [{ open, desired, _ in try await open.plan(desired, intent: .restore) }])
+            if let file { run.desired = { file.resolved(as: $0.desired) } }
             let progress = try await RestoreProgress(state.restoring, asked: original?.record.id ?? brought?.id ?? wanted, machines)
             var found: LocatedBackup?
             if case .inPlace(let entry) = progress {

@@ -121,8 +121,8 @@ public struct CreateCluster: Sendable {
 
     /// Fills in the fields that the spec leaves to Slipway, using the stored values if there are any. Otherwise chooses the asset source's
     /// newest version and the add-ons that it has images for.
-    private func resolved(_ cluster: Cluster, stored: Cluster?, yes: Bool) async throws -> Cluster {
-        var cluster = cluster
+    private func resolved(_ wanted: Cluster, stored: Cluster?, yes: Bool) async throws -> Cluster {
+        var cluster = wanted
         if let stored {
             // Repeating a create that fell back to a local mirror must produce the same spec.
             let isLeftOpen = cluster.spec.kubernetesVersion == nil && cluster.spec.assets.source == AssetsSpec.official
@@ -139,6 +139,7 @@ public struct CreateCluster: Sendable {
             try SpecValidation.checkRelease(of: cluster)
         }
         cluster = try await context.readingMirrorVersions(of: cluster, state: nil)
+        cluster.spec.cloud.hosts?.firewall = wanted.spec.cloud.hosts?.firewall ?? true
         guard !cluster.spec.cloud.provider.isSimulated else { return cluster }
         if cluster.spec.network.egress == nil { cluster.spec.network.egress = await egress(infrastructure) }
         if cluster.spec.hasDefaultAddons, let defaults = try await addons(for: cluster, infrastructure, yes: yes) {

@@ -56,6 +56,10 @@ public struct DeleteCluster: Sendable {
                     deletingVolumes: deletingVolumes,
                     on: cloud.provider)
                 plan.warnings += try await cloud.warnings(onDeleting: identity).map(Advice.init(text:))
+                if let refusal = Planner.refusal(ofSilentHostsIn: seen, deleting: name), !forgetsMachines {
+                    guard !yes else { throw refusal }
+                    plan.warnings.append("\(refusal.cause)\(refusal.hint, after: "; ")")
+                }
                 if deletingBackups {
                     let ids = try await BackupStore(name, in: context.store).records(uid: identity.uid).map(\.id)
                     if !ids.isEmpty { plan.warnings.append("these backups are deleted, too: \(ids.joined(separator: ", "))") }

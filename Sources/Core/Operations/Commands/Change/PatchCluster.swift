@@ -65,13 +65,14 @@ public struct PatchCluster: Sendable {
     private static func refusal(of skipped: [String: PatchObstacle], in state: ClusterState) -> SlipwayError? {
         let all = skipped.sorted { ($0.value.isBroken ? 0 : 1, $0.key) < ($1.value.isBroken ? 0 : 1, $1.key) }
         guard let first = all.first else { return nil }
-        var hint: Advice = "run \(first.value.command(on: state.name)), then patch again"
+        var hint: Advice = "run \(first.value.command(on: state.name, machine: first.key)), then patch again"
         if first.value.isBroken, let machine = state.machines[first.key], let advice = state.replacementAdvice(for: machine) {
             hint += "; if \(first.key) stays broken, \(advice)"
         }
         return SlipwayError(
             .refused, at: Address(.cluster, state.name), doing: "patching the machines",
-            cause: all.map { "\($0.key) was not patched, because \($0.value.rawValue)" }.joined(separator: "; "), hint: hint)
+            cause: all.map { "\($0) \($1 == .archive ? "may lack updates" : "was not patched"), because \($1.rawValue)" }.joined(
+                separator: "; "), hint: hint)
     }
 
     private static func select(pool: String?, machine: String?, in state: ClusterState) throws -> [String] {

@@ -8,6 +8,8 @@ struct LostCluster {
     let store: any StateStore
     /// The uid that the user specified, if any.
     var uid: String?
+    /// Whether the state is to be rebuilt. The uid then also finds a cluster that was created from another store.
+    var isRecovering = false
 
     /// Returns the cluster with this name that was created from this store.
     /// - Throws: `.notFound` if there is none; `.refused` if there is more than one.
@@ -20,6 +22,7 @@ struct LostCluster {
     /// - Throws: `.refused` when there is more than one.
     func find(in cloud: any Cloud, doing: String) async throws -> ClusterFootprint? {
         let named = try await cloud.clusters().filter { $0.identity.name == name && (uid == nil || $0.identity.uid == uid) }
+        if isRecovering, uid != nil { return named.first }
         var ours: [ClusterFootprint] = []
         for cluster in named where try await Self.isSurelyOf(store, cluster) { ours.append(cluster) }
         // A store that was lost entirely has a new id once recreated. The match may also be another user's store at the same path.
@@ -49,16 +52,24 @@ struct LostCluster {
 
     /// Returns a not-found error that lists the other stores with a cluster of this name.
     func unknown(_ clouds: [any Cloud], doing: String) async throws -> SlipwayError {
-        var others: Set<String> = []
-        for cloud in clouds {
-            let named = try await cloud.clusters().filter { $0.identity.name == name && $0.store != store.location }
-            others.formUnion(named.compactMap(\.store))
-        }
-        return SlipwayError(
+        var named: [ClusterFootprint] = []
+        for cloud in clouds { named += try await cloud.clusters().filter { $0.identity.name == name } }
+        let others = named.filter { $0.store != nil && $0.store != store.location }
+        var error = SlipwayError(
             .notFound, at: Address(.cluster, name), doing: doing, cause: "neither the store nor the cloud's tags know it",
-            hint: others.isEmpty
-                ? "the cluster was deleted already, or --state names another store"
-                : "a cluster of that name belongs to another store: "
-                    + others.sorted().map { "\(command: "--state \($0)")" }.joined(separator: " or "))
+            hint: "the cluster was deleted already, or --state names another store")
+        if isRecovering, let uid, !named.isEmpty {
+            error.cause = "no cluster of this name has the uid \(uid)"
+            error.hint = "there are: \(named.map(\.identity.uid).sorted().joined(separator: ", "))"
+        } else if !others.isEmpty {
+            let stores: [Advice] = Set(others.compactMap(\.store)).sorted().map { "\(command: "--state \($0)")" }
+            let takeovers: [Advice] = others.map(\.identity.uid).sorted().map {
+                "\(slipway: "update cluster \(name) --recover --uid \($0)")"
+            }
+            error.hint =
+                "a cluster of that name belongs to another store: " + stores.joined(separator: " or ")
+                + (isRecovering ? "; only if that store is lost, rebuild it here: " + takeovers.joined(separator: " or ") : "")
+        }
+        return error
     }
 }

@@ -30,6 +30,12 @@ public struct RecoverCluster: Sendable {
     ///   control plane machine is reachable.
     public func callAsFunction(_ name: String, spec: Cluster? = nil) async throws {
         let isLost = try await isLost(name)
+        if let uid = request.uid, let stored = try? await context.store.readState(name), stored.uid != uid {
+            throw SlipwayError(
+                .exists, at: Address(.cluster, name), doing: "recovering the cluster",
+                cause: "the store has another cluster of this name (\(stored.uid))", hint: "recover \(uid) into another store, with --state"
+            )
+        }
         if !isLost, try await !isOlder(name, spec: spec) { return }
         try await context.locked(name, "recover") { session in
             guard let state = await session.state else { return try await recoverState(of: name, spec: spec, into: session) }
@@ -298,7 +304,7 @@ public struct RecoverCluster: Sendable {
 
     /// Finds the cluster by its tags.
     private func find(_ name: String, spec: Cluster?) async throws -> (ClusterIdentity, Infrastructure) {
-        let lost = LostCluster(name: name, store: context.store)
+        let lost = LostCluster(name: name, store: context.store, uid: request.uid, isRecovering: true)
         var clouds: [any Cloud] = []
         var unanswered: SlipwayError?
         let places = spec.map { [RecoveryPlace($0).first] } ?? request.places

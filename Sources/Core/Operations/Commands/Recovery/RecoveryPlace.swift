@@ -35,6 +35,9 @@ struct RecoveryPlace {
     private func place(adding more: ClusterSpec?, requiresAllHosts: Bool) -> CloudLocation {
         var place = spec.place
         guard var inventory = place.inventory else { return place }
+        // The key file of the computer that was lost may not exist on this one.
+        var more = more
+        if let login = more?.cloud.hosts?.login { more?.cloud.hosts?.login = inventory.settings.login.filled(from: login) }
         inventory.listed.merge(more?.listedHosts ?? [:]) { first, _ in first }
         // A host that is leaving the control plane may be listed elsewhere already.
         inventory.controlPlane.formUnion((more?.controlPlane.hosts ?? []).map(\.address))

@@ -8,6 +8,8 @@ public struct RecoveryRequest: Sendable {
     public var places: [CloudLocation]
     /// Whether stopped control plane nodes may be started to read their recovery bundles.
     public var mayStart: Bool
+    /// The cluster to recover, even if it was created from a store at another location.
+    public var uid: String?
 
     public init(sshKey: Secret? = nil, places: [CloudLocation] = [CloudLocation(.local)], mayStart: Bool = false) {
         self.sshKey = sshKey

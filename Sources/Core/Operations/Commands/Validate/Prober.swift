@@ -16,8 +16,10 @@ struct Prober: Sendable {
         let state = state.refreshed(by: observation.cloud)
         let networked = observation.networkedMachines(of: state)
         let reached = state.machines.values.filter { observation.hosts[$0.name]?.facts != nil }
+        let controlPlane = state.machines.controlPlane.map(\.name).sorted()
         guard let pods = observation.cluster.workload?.pods, observation.cluster.api.status == .ready else {
-            let plan = ProbePlan.probes(for: reached, networked: [], spec: state.desired.spec, floatingAddress: state.floatingAddress)
+            let plan = ProbePlan.probes(
+                for: reached, networked: [], spec: state.desired.spec, floatingAddress: state.floatingAddress, controlPlane: controlPlane)
             return try await probe(state, machines: { plan }, api: nil)
         }
         let version = state.heldVersion ?? state.desired.spec.kubernetesVersion
@@ -29,7 +31,7 @@ struct Prober: Sendable {
                 let protected = (try? await api.namespacesWithNetworkPolicies()) ?? Set(pods.map(\.namespace))
                 return ProbePlan.probes(
                     for: reached, networked: networked, spec: state.desired.spec, pods: pods, protectedNamespaces: protected,
-                    floatingAddress: state.floatingAddress)
+                    floatingAddress: state.floatingAddress, controlPlane: controlPlane)
             },
             api: {
                 try await api.everything(

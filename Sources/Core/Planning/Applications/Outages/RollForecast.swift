@@ -54,12 +54,19 @@ struct RollForecast {
         let leaving = Dictionary(retired.map { ($0.entry.name, $0.entry.zone) }, uniquingKeysWith: { first, _ in first })
         let newZones = Set((fleet.poolChanges.flatMap { $0.added + $0.swaps.map(\.new) } + control.swaps.map(\.new)).map(\.zone))
         let rejoining = Set(retired.map(\.entry).filter(input.keepsVolumes).map(\.name))
+        describeReturningVolumes(volumes.filter(\.nodes.isEmpty).compactMap(\.folder), fleet, input: input)
         for volume in volumes where !volume.nodes.isEmpty {
             let zones = volume.nodes.compactMap { leaving[$0] }
             guard zones.count == volume.nodes.count, volume.isOfMachine || newZones.isDisjoint(with: zones) else { continue }
             let pods = workload.pods.filter { $0.namespace == volume.namespace && $0.claims?.contains(volume.claim) == true }.map(\.title)
             let users = pods.isEmpty ? "" : "; \(pods.sorted().joined(separator: ", ")) cannot start elsewhere"
             let claim = "the volume of claim \(volume.namespace)/\(volume.claim)"
+            if let folder = volume.folder, input.hostCondition(of: folder.node) == .wiped {
+                warnings.append(
+                    "\(claim) was on the host of \(folder.node), which was reinstalled or cleaned; unless \(TerminalText.clean(folder.path)) "
+                        + "has the data when the host joins again, its pod waits: \(input.state.remedy(for: folder))")
+                continue
+            }
             if volume.followsHost == true, let node = volume.nodes.first, rejoining.contains(node) {
                 notes.append("\(claim) stays on the host of \(node), and is available again once that host has rejoined")
                 continue
@@ -72,6 +79,17 @@ struct RollForecast {
                 volume.isOfMachine
                     ? "\(claim) is on \(volume.nodes.joined(separator: ", ")) itself, and its data \(fate)\(users)"
                     : "\(claim) stays in zone \(Set(zones).sorted().joined(separator: ", ")), where no machine is left\(users)")
+        }
+    }
+
+    /// Describes the volumes of former nodes whose hosts join again.
+    private mutating func describeReturningVolumes(_ folders: [HostVolume.Folder], _ fleet: Fleet, input: PlanningInput) {
+        guard !folders.isEmpty else { return }
+        let joining = Set(fleet.machines.filter { input.state.machines[$0.name]?.providerID == nil }.compactMap { $0.host?.address })
+        let hosts = (input.state.formerHosts ?? []).keyed(by: \.machine.name)
+        for folder in folders {
+            guard let address = hosts[folder.node]?.machine.host?.address, joining.contains(address) else { continue }
+            notes.append("\(folder.title) is available again if \(TerminalText.clean(folder.path)) on \(address) still has its data")
         }
     }
 

@@ -12,9 +12,10 @@ public enum ProbePlan {
     ///   - pods: the pods that may be pinged or sent DNS queries. Nil if they weren't read.
     ///   - protectedNamespaces: the namespaces with network policies, which may drop pings.
     ///   - floatingAddress: the API's address, if the machines pass it between them.
+    ///   - controlPlane: the names of all control plane machines, to test that no other server answers at the API's address.
     public static func probes(
         for machines: [MachineEntry], networked: Set<String>, spec: ClusterSpec, pods: [PodObservation]? = nil,
-        protectedNamespaces: Set<String> = [], floatingAddress: IPv4Address? = nil
+        protectedNamespaces: Set<String> = [], floatingAddress: IPv4Address? = nil, controlPlane: [String] = []
     ) -> [String: MachineProbe] {
         let sorted = machines.filter(\.isNode).sorted { $0.name < $1.name }
         // On AWS, a control plane without workloads accepts no pings from pods.
@@ -37,6 +38,10 @@ public enum ProbePlan {
             var probe = MachineProbe(role: machine.role)
             if machine.role == .controlPlane { probe.components = ProbeRules.components }
             probe.floatingAddress = floatingAddress
+            // Only existing hosts can outlive their machines.
+            if machine.role == .controlPlane, !controlPlane.isEmpty, let name = spec.cloud.hosts?.dnsName {
+                (probe.apiName, probe.controlPlane) = (name, controlPlane)
+            }
             defer { probes[machine.name] = probe }
             guard networked.contains(machine.name) else { continue }
             probe.apiService = spec.network.apiServiceAddress

@@ -79,9 +79,20 @@ extension ProbeRules {
                 + "allow VRRP (IP protocol 112, to 224.0.0.18) between them, in their firewalls and on the network")
     }
 
+    private var foreignAPIServer: Problem? {
+        let addresses = Set(results.flatMap(\.result.foreignAPIServers)).sorted().map(\.description)
+        guard !addresses.isEmpty, let url = state.apiURL else { return nil }
+        return Problem(
+            Address(.cluster, state.name),
+            "a removed host answers at \(url) (\(addresses.joined(separator: ", "))), so kubectl may read and write another etcd",
+            "clean it: \(slipway: "update cluster \(state.name) --yes"); if Slipway has no record of the host, turn it off, "
+                + "or list it as a spare first")
+    }
+
     private var apiAddress: [Problem] {
         let cluster = Address(.cluster, state.name)
         let controlPlane = state.machines.controlPlane.map(\.name).sorted()
+        if let foreignAPIServer { return [foreignAPIServer] }
         if let addressConflict { return [addressConflict] }
         if let address = state.floatingAddress, let first = controlPlane.first {
             // The address is released when the API servers stop, and a machine that didn't answer may hold it.

@@ -70,7 +70,8 @@ struct ControlPlaneRollStage {
             host, .machine(.installContent(specDigest: digest)), after: [connected], reason: Reason("content", new: digest.abbreviated))
         RecoveryBundleSteps(fleet: fleet, builder: builder).keep(on: name, old: nil, after: [content])
         let joined = builder.add(
-            Address(.etcd, name), .etcd(.joinEtcd), after: [binaries, content], tokens: [.etcdMembership], guards: [.etcdQuorum],
+            Address(.etcd, name), .etcd(.joinEtcd), after: [binaries, content] + (fleet.routesOpenPorts ? [route] : []),
+            tokens: [.etcdMembership], guards: [.etcdQuorum],
             reason: Reason("etcd member", old: "none", new: "learner, then voter"))
         let active = Reason("services", new: "active")
         let api = builder.add(

@@ -18,7 +18,7 @@ struct Converge {
     func build(updatesRecoveryBundles: Bool, forgetsNodes: Bool, removesAddons: Bool) throws {
         try check()
         defer { builder.sort() }
-        let returnedHosts = forgetsNodes ? ReturnedHosts(fleet: fleet, builder: builder) : nil
+        let returnedHosts = forgetsNodes ? ReturnedHosts(input: fleet.input, builder: builder) : nil
         let network = try NetworkStage(fleet: fleet, builder: builder).plan(cleaning: returnedHosts)
         guard !fleet.bastions.comesFirst else {
             builder.warnings.append("the machines are unreachable without the bastion: the remaining changes are planned once it is up")

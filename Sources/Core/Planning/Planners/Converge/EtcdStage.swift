@@ -16,6 +16,9 @@ struct EtcdStage {
 
     func plan(after machines: MachineSteps) -> EtcdSteps {
         var steps = EtcdSteps(prepared: machines.prepared)
+        for machine in fleet.controlPlane where fleet.routesOpenPorts {
+            if let route = machines.routes[machine.design.name] { steps.prepared.append(route, to: machine) }
+        }
         removeDeadMembers(&steps)
         guard fleet.mark.isInitialised else {
             form(&steps)

@@ -55,10 +55,14 @@ final class FleetSituation {
     var taggedMark: EtcdMark { ControlPlaneRules.taggedMark(input) }
     var name: String { input.state.name }
 
+    /// Whether the machines let a new one reach etcd only once they have its route.
+    var routesOpenPorts: Bool { spec.cloud.hosts?.firewall == true }
+
     var silentHostWarnings: [Advice] {
-        (silentWorkers + controlPlane.filter(isHostDown)).map { machine in
+        let silent = input.observation.cloud.silentMachines
+        return (silentWorkers + controlPlane.filter(isHostDown)).map { machine in
             let effect = machine.design.role == .worker ? " and is left as it is" : ", which blocks changes to the control plane"
-            let advice = machine.entry.flatMap(input.state.adviceForSilentHost)
+            let advice = machine.entry.flatMap { input.state.adviceForSilentHost(of: $0, among: silent) }
             return "\(machine.design.name) does not answer\(effect) (\(machine.unreachable ?? "not checked"))\(advice, after: "; ")"
         }
     }

@@ -48,9 +48,10 @@ struct NodeStage {
             start(fleet.spec.network.nodeServices, part: "node", after: before)
         }
         let wanted = fleet.input.desiredNode(of: design)
+        let handover = planHandover(to: design)
         let difference: Reason? =
             if let node = machine.node {
-                NodeDifference.first(wanted, node, providerID: machine.entry?.providerID)
+                NodeDifference.first(wanted, node, providerID: machine.entry?.providerID) ?? handover
             } else {
                 Reason("node", new: "admitted")
             }
@@ -58,5 +59,15 @@ struct NodeStage {
         return builder.add(
             Address(.node, design.name), .cluster(.admitNode(design: wanted)), after: before + prepared[machine],
             reason: difference ?? Reason("node", new: "verified again"))
+    }
+
+    /// Warns about the volumes that keep waiting for their data.
+    /// - Returns: the reason to admit the node again, if it can take over a volume or no longer waits for any.
+    private func planHandover(to machine: DesiredMachine) -> Reason? {
+        guard let volumes = fleet.input.observation.cluster.waitingVolumes?[machine.name] else { return nil }
+        for volume in volumes where !volume.isReady { builder.warnings.append(fleet.input.state.warning(about: volume, on: machine)) }
+        let ready = volumes.filter(\.isReady).map(\.folder.volume)
+        guard !ready.isEmpty || volumes.isEmpty else { return nil }
+        return Reason("volumes", old: "waiting", new: ready.isEmpty ? "none" : "\(TerminalText.listed(ready, atMost: 3)) taken over")
     }
 }

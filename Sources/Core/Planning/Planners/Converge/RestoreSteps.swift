@@ -20,19 +20,8 @@ struct RestoreSteps {
         // Include machines that were created but never recorded. Their planned steps adopt them.
         var members = fleet.input.state.machines.values.filter { $0.role == .controlPlane }.sorted { $0.name < $1.name }
             .map { MachineSituation($0.design, input: fleet.input) }.filter { $0.record.map { $0.status != .terminated } ?? false }
-        if let silent = members.first(where: { $0.lacksFacts && !$0.needsStart && !$0.needsCreation }) {
-            throw SlipwayError(
-                .unreachable, at: Address(.machine, silent.design.name), doing: "planning the restore",
-                cause:
-                    "the machine is running but does not answer (\(silent.unreachable ?? "not checked")): "
-                    + "it may still be serving the old data",
-                hint: silent.design.host.map {
-                    "fix it; if it has another address now, change its line: \(slipway: "edit cluster \(fleet.name)"); "
-                        + "or switch \($0.address) off for good, and \(fleet.spec.removalAdvice(forHostOf: silent.design))"
-                }
-                    ?? "fix it, or stop it in its cloud, and run the same command again to start it; if it never answers, delete it there: "
-                    + "Slipway will replace it")
-        }
+        try refuse(silent: members.filter { $0.lacksFacts && !$0.needsStart && !$0.needsCreation })
+        warnOfMajorityLeftBehind()
         if members.isEmpty, let new = fleet.controlPlane.first(where: \.needsCreation) { members = [new] }
         guard let target = target(among: members, holder: holder) else {
             throw SlipwayError(.bug, doing: "planning the restore", cause: "there is no machine to restore onto")
@@ -56,6 +45,37 @@ struct RestoreSteps {
             after: ready,
             tokens: [.etcdMembership], reason: Reason("etcd's data", old: "all that was written since is lost", new: backup))
         if !EtcdBackup.raisesRevisions(fleet.version) { stopWatching() }
+    }
+
+    private func refuse(silent: [MachineSituation]) throws {
+        guard let first = silent.first else { return }
+        let (hosts, reason) = (silent.compactMap { $0.design.host?.address }, first.unreachable ?? "not checked")
+        guard !hosts.isEmpty else {
+            throw SlipwayError(
+                .unreachable, at: Address(.machine, first.design.name), doing: "planning the restore",
+                cause: "the machine is running but does not answer (\(reason)): it may still be serving the old data",
+                hint: "fix it, or stop it in its cloud, and run the same command again to start it; if it never answers, delete it there: "
+                    + "Slipway will replace it")
+        }
+        let restore: ShellCommand = "restore cluster \(fleet.name)"
+        throw SlipwayError(
+            .unreachable, at: Address(.machine, first.design.name), doing: "planning the restore",
+            cause: "\(hosts.sorted().map(\.description).joined(separator: " and ")) \(hosts.count > 1 ? "do" : "does") not answer "
+                + "(\(reason)), and may still be serving the old data",
+            hint: "bring \(hosts.count > 1 ? "them" : "it") back, or correct an address that has changed; "
+                + "\(HostRemoval(fleet.spec).adviceIfGone(hosts)), then run: \(slipway: "\(restore) -f FILE"); "
+                + "without a spec file: \(slipway: "edit cluster \(fleet.name)"), then: \(slipway: restore)")
+    }
+
+    /// Hosts that were given up still have the old members' data, and certificates that clients trust.
+    private func warnOfMajorityLeftBehind() {
+        let all = fleet.input.state.machines.controlPlane
+        let left = all.filter { fleet.input.hostCondition(of: $0.name)?.responds == false }.compactMap { $0.host?.address }
+        guard !left.isEmpty, EtcdQuorum(voters: all.count).isMet(by: left.count) else { return }
+        builder.warnings.append(
+            "if \(left.sorted().map(\.description).joined(separator: " and ")) come back, they serve the old data as a second cluster "
+                + "until an update cleans them; afterwards, make clients distrust them: "
+                + "\(slipway: "rotate cluster \(fleet.name) --authorities")")
     }
 
     /// Returns the machine to restore onto: the one with the oldest release, even if it has to be started first, because an older etcd

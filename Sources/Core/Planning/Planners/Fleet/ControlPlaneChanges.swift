@@ -198,7 +198,7 @@ struct ControlPlaneChanges {
     private mutating func changeInPlace(_ change: InPlaceChange, _ input: PlanningInput) throws {
         let name = change.machine.entry.name
         guard change.machine.method != .stop, change.turn != .never else {
-            let advice = input.seen.machines[name]?.isSilent == true ? input.state.adviceForSilentHost(of: change.machine.entry) : nil
+            let advice = input.adviceIfSilent(change.machine.entry)
             throw SlipwayError(
                 .unreachable, at: Address(.machine, name), doing: "planning to change it in place", cause: "the machine does not answer",
                 hint: advice.map { "bring it back first; \($0)" }

@@ -51,6 +51,7 @@ import Testing
             bound.followsHost = followsHost
             harness.simulator.network(try await harness.uid) { [bound] network in
                 network.boundVolumes = [bound]
+                network.volumeData = [Harness.worker: ["/data/11"], Self.otherWorker: ["/data/12"], "demo-other-a-1": ["/data/12"]]
                 for (name, node) in zip(["11", "12"], Self.unmoved) {
                     network.objects["PersistentVolume/\(name)"] = Self.volume(name, on: node)
                 }
@@ -90,14 +91,57 @@ import Testing
         }
     }
 
-    @Test func onlyTheSameHostKeyGetsTheVolumesBack() async throws {
+    @Test func volumesFollowTheirDataToAnotherAddress() async throws {
         try await withVolumes { harness in
             try await remove12(harness)
             let stranger = Self.host(12, key: "stranger")
+            harness.simulator.network(try await harness.uid) { $0.volumeData = ["demo-nodes-a-4": ["/data/12"]] }
             _ = try await harness.update(Self.cluster(["nodes": [Self.host(11), stranger]]))
             expectVolumes(on: Self.unmoved, harness)
             _ = try await harness.update(Self.cluster(["nodes": [Self.host(11), stranger, Self.host(13, key: "12")]]))
             expectVolumes(on: [Harness.worker, "demo-nodes-a-4"], harness)
+        }
+    }
+
+    enum Repair: CaseIterable { case copyBack, accept }
+
+    /// The manual's way: the host keeps its place in the spec, and gets a new key there.
+    @Test(arguments: Repair.allCases, ["12", "new"]) func volumeOfAReinstalledHostWaitsForItsOwner(repair: Repair, key: String) async throws
+    {
+        try await withVolumes { harness in
+            let uid = try await harness.uid
+            harness.simulator.with { $0.machines[Self.otherWorker] = nil }
+            let spec = Self.cluster(["nodes": [Self.host(11), Self.host(12, key: key)]])
+            _ = try await harness.update(spec)
+            expectVolumes(on: Self.unmoved, harness)
+            let plan = try await harness.update(spec).plan
+            let warnings = try await ValidateCluster(harness.context)("demo").warnings.filter { $0.name == .strandedVolume }
+            #expect(plan.isEmpty)
+            for text in [plan.warnings.map(\.text).joined(), warnings.map { "\($0.cause) \($0.remedy.text)" }.joined()] {
+                #expect(text.contains("no data in /data/12 on 192.0.2.12") && text.contains("annotate pv 12 slipway.dev/accept-empty=true"))
+            }
+
+            harness.simulator.network(uid) { network in
+                let consent: JSONValue = ["metadata": ["annotations": [HostVolume.consentAnnotation: "true"]]]
+                switch repair {
+                case .copyBack: network.volumeData?["demo-nodes-a-3"] = ["/data/12"]
+                case .accept: network.objects["PersistentVolume/12"] = network.objects["PersistentVolume/12"]?.merging(consent)
+                }
+            }
+            _ = try await harness.update(spec)
+            expectVolumes(on: [Harness.worker, "demo-nodes-a-3"], harness)
+            let volume: JSONValue? = harness.simulator.with { $0.networks[uid]?.objects["PersistentVolume/12"] }
+            #expect(volume?["metadata"]?["annotations"]?[HostVolume.consentAnnotation] == nil)
+            let last = try await harness.update(spec).plan
+            #expect(last.isEmpty && last.warnings.isEmpty)
+        }
+    }
+
+    @Test func volumeThatWasEmptyMovesWithItsHost() async throws {
+        try await withVolumes { harness in
+            harness.simulator.network(try await harness.uid) { $0.volumeData = nil }
+            _ = try await harness.update(Self.moved)
+            expectVolumes(on: [Harness.worker, "demo-other-a-1"], harness)
         }
     }
 

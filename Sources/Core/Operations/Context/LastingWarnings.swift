@@ -1,0 +1,55 @@
+import ClusterModel
+import PKI
+import Planning
+
+/// The risks that the store alone shows. Both `validate` and the commands that apply a spec repeat them until they are resolved.
+struct LastingWarnings {
+    private typealias Warning = ValidationReport.Warning
+
+    let state: ClusterState
+    let spec: ClusterSpec
+    let secrets: ClusterSecrets?
+    let context: OperationContext
+
+    func all() async throws -> [ValidationReport.Warning] { removedHosts + openPorts + (try await lostImages()) }
+
+    private var removedHosts: [Warning] {
+        state.removedHosts.compactMap { record in
+            let kinds = secrets?.unrotated(record.keys ?? [:]) ?? []
+            guard !kinds.isEmpty else { return nil }
+            let held = record.machine.role == .controlPlane ? "the cluster's keys and etcd's data" : "certificates that the cluster accepts"
+            return Warning(
+                name: .removedHost, address: Address(.host, record.address),
+                cause: "\(record.address) was removed while it didn't answer, and still has \(held)",
+                remedy: "once it is back, clean it: \(slipway: "clean host \(state.name) \(record.address) --yes"); if its disk is out of "
+                    + "your hands: \(slipway: "rotate cluster \(state.name) \(words: kinds.map { "--\($0.rawValue)" }) --yes")")
+        }
+    }
+
+    private var openPorts: [Warning] {
+        guard let settings = spec.cloud.hosts, settings.firewall == nil else { return [] }
+        let api = spec.access.api.isEmpty ? "" : ", and spec.access.api has no effect"
+        return [
+            Warning(
+                name: .openPorts, address: Address(.cluster, state.name),
+                cause: "etcd and kubelet accept connections from anyone whom the hosts' own firewalls let in\(api)",
+                remedy:
+                    "close them, or set this to false to keep them open: \(slipway: "set cluster \(state.name) cloud.hosts.firewall=true"); "
+                    + "then: \(slipway: "update cluster \(state.name) --yes")")
+        ]
+    }
+
+    private func lostImages() async throws -> [Warning] {
+        let (images, store) = (spec.images ?? [], ImageStore(state.name, in: context.store))
+        let lost = try await Set(images.map(\.sha256)).sorted().concurrentMap { try await store.has($0) ? nil : $0 }
+        let names = images.filter { lost.contains($0.sha256) }.map(\.name)
+        guard !names.isEmpty else { return [] }
+        return [
+            Warning(
+                name: .lostImage, address: Address(.cluster, state.name),
+                cause: "the store has no archive of \(TerminalText.listed(names, atMost: 3)), so no machine can be added or replaced",
+                remedy: "load the images again: \(slipway: "load image \(state.name) ARCHIVE --yes"); "
+                    + "or drop all loaded images from the spec: \(slipway: "set cluster \(state.name) images=[]")")
+        ]
+    }
+}
