@@ -33,6 +33,7 @@ struct HostsClusterTests {
                 try await traffic.deploy()
                 try await traffic.expectPodsReachEachOther(on: .w1, .w2)
                 try await expectTunnelDropsForeignPackets(mock)
+                try await OpenPorts(mock: mock, client: .w3).expect([OpenPorts.ssh, OpenPorts.api], at: HostsMock.Host.cp1.address)
                 try await expectPodNetworkWatched(cluster, at: machine)
                 try await expectOwnUnitsRepaired(cluster)
                 try await cluster.slipway("validate", "cluster", cluster.name, "--wait", "2m").expect(0)

@@ -7,9 +7,13 @@ struct HostsCluster: Sendable {
 
     let mock: HostsMock
     var name = "house"
+    /// Distinguishes the store and key of a second operator's computer.
+    var computer = ""
+    /// How often a command may log in to the jump host. Each attempt to reach a dead host takes a login of its own.
+    var jumpLoginLimit = 3
 
     var harness: Harness { mock.harness }
-    var store: String { "\(harness.folder)/state-\(name)" }
+    var store: String { "\(harness.folder)/state-\(name)\(computer)" }
     var specFile: String { "\(harness.folder)/\(name).yaml" }
 
     /// Writes `specFile` with the hosts' current host keys.
@@ -55,20 +59,27 @@ struct HostsCluster: Sendable {
 
     // MARK: Programs
 
-    /// Runs Slipway and logs the duration. Fails if the command logs in to the jump host more than three times.
+    /// Runs Slipway and logs the duration. Fails if the command logs in to the jump host too often.
     /// - Parameter passwordFile: Overrides the file with the correct sudo password.
     @discardableResult
     func slipway(
         _ arguments: String..., passwordFile: String? = nil, meanwhile: (RunningProgram) async throws -> Void = { _ in }
     ) async throws -> ProgramResult {
+        try await slipway(arguments, passwordFile: passwordFile, meanwhile: meanwhile)
+    }
+
+    @discardableResult
+    func slipway(
+        _ arguments: [String], passwordFile: String? = nil, meanwhile: (RunningProgram) async throws -> Void = { _ in }
+    ) async throws -> ProgramResult {
         let before = try mock.logins
-        var result = try await mock.run(
-            at: .operatorNetwork, harness.binary, arguments,
-            environment: ["SLIPWAY_STATE": store, "SLIPWAY_SUDO_PASSWORD_FILE": passwordFile ?? mock.passwordFile], meanwhile: meanwhile)
+        var environment = ["SLIPWAY_STATE": store, "SLIPWAY_SUDO_PASSWORD_FILE": passwordFile ?? mock.passwordFile]
+        if !computer.isEmpty { environment["SLIPWAY_KEY_FILE"] = "\(store).key" }
+        var result = try await mock.run(at: .operatorNetwork, harness.binary, arguments, environment: environment, meanwhile: meanwhile)
         result.command = "slipway \(arguments.joined(separator: " "))"
         harness.say("\(text(result.seconds))  \(result.status)  \(result.command.replacing("\(harness.folder)/", with: ""))")
         let logins = try mock.logins - before
-        try check(logins <= 3, "\(result.command) logged in to the jump host \(logins) times:\(result.outputTail)")
+        try check(logins <= jumpLoginLimit, "\(result.command) logged in to the jump host \(logins) times:\(result.outputTail)")
         return result
     }
 

@@ -5,7 +5,6 @@ import Foundation
 struct DeadHostStory {
     private typealias Host = HostsMock.Host
 
-    private static let floatingAddress = "10.77.1.100"
     private static let newAddress = "10.77.1.14"
     private static let survivors: [Host] = [.cp1, .cp2]
     private static let advice = "remove its line from the spec and set controlPlane.count to 2"
@@ -34,19 +33,11 @@ struct DeadHostStory {
     }
 
     private func writeSpec(_ hosts: [Host], hasNote: Bool, thirdAt address: String = HostsMock.Host.cp3.address) throws {
-        try cluster.writeSpec(controlPlane: hosts, workers: [], count: 0, controlPlaneCount: hosts.count)
-        let files = hasNote ? "  nodeDefaults: {files: [{path: \(Self.note), content: updated}]}\n" : ""
-        let spec = try String(contentsOfFile: cluster.specFile, encoding: .utf8)
-            .replacing("      login:", with: "      floatingAddress: \(Self.floatingAddress)\n      login:")
-            .replacing("controlPlane: {", with: "controlPlane: {taints: [], ")
-            .replacing("  pools:\n    - {name: nodes, count: 0, hosts: []}\n", with: files)
-            .replacing(Host.cp3.address, with: address)
+        var servers = RentedServers(mock, name: name)
+        if hasNote { servers.extra = "  nodeDefaults: {files: [{path: \(Self.note), content: updated}]}\n" }
+        try servers.writeSpec(hosts)
+        let spec = try String(contentsOfFile: cluster.specFile, encoding: .utf8).replacing(Host.cp3.address, with: address)
         try Data(spec.utf8).write(to: URL(filePath: cluster.specFile))
-    }
-
-    private func expect(_ result: ProgramResult, toSay part: String) throws {
-        let printed = (result.output + " " + result.errors).split(whereSeparator: \.isWhitespace).joined(separator: " ")
-        try check(printed.contains(part), "\(result.command) does not say '\(part)':\(result.outputTail)")
     }
 
     /// Checks first that a firewall which drops VRRP is found.
@@ -66,13 +57,13 @@ struct DeadHostStory {
 
     private func removeDeadHost() async throws {
         try await mock.cause(.kill, .cp3)
-        try expect(try await cluster.slipway("validate", "cluster", name, "-o", "json").expect(2), toSay: Self.advice)
+        try await cluster.slipway("validate", "cluster", name, "-o", "json").expect(2).expect(saying: Self.advice)
         let failure = try await cluster.update().expect(69)
-        try expect(failure, toSay: Self.advice)
+        try failure.expect(saying: Self.advice)
         try check(failure.seconds < 120, "the update waited for the dead host")
 
         try writeSpec(Self.survivors, hasNote: false)
-        try expect(try await cluster.update().expect(0), toSay: "the control plane has 2 nodes")
+        try await cluster.update().expect(0).expect(saying: "the control plane has 2 nodes")
         try await cluster.expectHealthy(controlPlane: Self.survivors, workers: [])
         _ = try await until(within: .seconds(90), every: .seconds(5), "validate warns of the two hosts and the volume") {
             () async throws -> Bool? in
@@ -86,7 +77,7 @@ struct DeadHostStory {
         try FileManager.default.removeItem(atPath: "\(cluster.store)/\(name)/state.json")
         try writeSpec(Self.survivors, hasNote: true)
         let result = try await cluster.slipway("update", "cluster", name, "--recover", "-f", cluster.specFile, "--yes").expect(0)
-        try expect(result, toSay: "2 machines by their tags")
+        try result.expect(saying: "2 machines by their tags")
         for host in Self.survivors {
             let text = try await mock.on(host, "cat \(Self.note)")
             try check(text == "updated", "\(host.rawValue) has '\(text)'")
@@ -100,7 +91,7 @@ struct DeadHostStory {
         let before = try await mock.on(.cp2, bootID)
         let machine = try await cluster.machine(on: .cp2)
         let result = try await cluster.slipway("patch", "cluster", name, "--machine", machine, "--yes").expect(0)
-        try expect(result, toSay: "the API does not answer until it is back")
+        try result.expect(saying: "the API does not answer until it is back")
         let after = try await mock.on(.cp2, bootID)
         try check(after != before, "cp2 didn't reboot")
         try await cluster.expectHealthy(controlPlane: Self.survivors, workers: [])

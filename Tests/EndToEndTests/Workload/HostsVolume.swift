@@ -33,17 +33,22 @@ struct HostsVolume: Sendable {
     }
 
     private func manifest(node: String) -> String {
+        Self.manifest("kept", source: "hostPath: {path: \(Self.folder), type: Directory}", node: node)
+    }
+
+    /// Returns a Deployment, a claim and a volume of this name. The pod mounts the volume at `/kept`.
+    static func manifest(_ name: String, source: String, node: String) -> String {
         """
         apiVersion: apps/v1
         kind: Deployment
-        metadata: {name: kept}
+        metadata: {name: \(name)}
         spec:
-          selector: {matchLabels: {app: kept}}
+          selector: {matchLabels: {app: \(name)}}
           template:
-            metadata: {labels: {app: kept}}
+            metadata: {labels: {app: \(name)}}
             spec:
               terminationGracePeriodSeconds: 1
-              volumes: [{name: kept, persistentVolumeClaim: {claimName: kept}}]
+              volumes: [{name: kept, persistentVolumeClaim: {claimName: \(name)}}]
               containers:
                 - name: kept
                   image: \(Traffic.image)
@@ -53,16 +58,16 @@ struct HostsVolume: Sendable {
         ---
         apiVersion: v1
         kind: PersistentVolumeClaim
-        metadata: {name: kept}
-        spec: {storageClassName: "", volumeName: kept, accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Mi}}}
+        metadata: {name: \(name)}
+        spec: {storageClassName: "", volumeName: \(name), accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Mi}}}
         ---
         apiVersion: v1
         kind: PersistentVolume
-        metadata: {name: kept}
+        metadata: {name: \(name)}
         spec:
           accessModes: [ReadWriteOnce]
           capacity: {storage: 1Mi}
-          hostPath: {path: \(Self.folder), type: Directory}
+          \(source)
           nodeAffinity:
             required:
               nodeSelectorTerms: [{matchExpressions: [{key: kubernetes.io/hostname, operator: In, values: [\(node)]}]}]
