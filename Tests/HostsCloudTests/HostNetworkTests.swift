@@ -81,6 +81,15 @@ import Testing
         #expect(harness.hosts.host(1).tableScript.contains("--reinstall"))
     }
 
+    @Test func workerOutsideTheLANDoesNotMoveToTheControlPlane() async throws {
+        let harness = try await HostsHarness.withTwoHosts(Self.floating)
+        harness.hosts.change(2) { $0.floatingAddress = "distant" }
+        var desired = Sample.cluster(controlPlane: [1, 2, 3], workers: [])
+        desired.spec.cloud.hosts = Self.floating
+        let error = await #expect(throws: SlipwayError.self) { try await harness.cloud(towards: desired).preflight(desired) }
+        #expect(error?.cause.contains("not on its LAN") == true)
+    }
+
     @Test(arguments: [("used", "another device"), ("distant", "not on its LAN"), ("broadcast", "broadcast address")])
     func unusableFloatingAddressIsRefused(output: String, words: String) async throws {
         let harness = try await HostsHarness.withTwoHosts()

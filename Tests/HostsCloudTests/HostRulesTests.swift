@@ -20,6 +20,11 @@ import Testing
 
     @Test func newestUbuntuIsSupported() throws { #expect(found(try rules("release ubuntu 26.04")) == []) }
 
+    /// Returns the lines for a separate /opt, which several folders share.
+    private static func opt(_ facts: String) -> String {
+        ["", "/bin", "/libexec"].map { "folder /opt/slipway\($0) \(facts) /opt" }.joined(separator: "\n")
+    }
+
     private static let faults: [(String, String, String)] = [
         ("systemd 246", "error system", "systemd 247"),
         ("release fedora 41\nsystem Fedora 41", "warning system", "Fedora 41"),
@@ -48,11 +53,13 @@ import Testing
         ("missing etcd etcd-server", "error packages", "system's own etcd"),
         ("cpus 1", "error size", "1 processors"),
         ("memory 1699", "error size", "1699 MiB"),
-        ("folder /var/lib/containerd 10239 rw", "error size", "10239 MiB"),
-        ("folder /opt/slipway 1023 rw", "error size", "1023 MiB free in /opt/slipway"),
-        ("folder /opt/slipway 5000 rw,nosuid,noexec", "error system", "noexec"),
-        ("folder /var/lib/kubelet 5000 rw,noexec", "warning system", "emptyDir"),
-        ("folder /usr/local/bin 5000 ro,relatime", "error system", "read-only"),
+        ("folder /var/lib/containerd \(10239 << 20) ext4 rw /", "error size", "10239 MiB"),
+        ("folder /var/lib/containerd 18000000000 overlay rw /", "error system", "on overlay"),
+        (opt("\(1023 << 20) xfs rw"), "error size", "1023 MiB free in /opt/slipway"),
+        (opt("5000000000 xfs rw,nosuid,noexec"), "error system", "/opt is mounted with noexec"),
+        ("folder /var/lib/kubelet 5000000000 ext4 rw,noexec /var", "warning system", "emptyDir"),
+        ("folder /etc/systemd/system 5000000000 ext4 ro,relatime /etc/systemd", "error system", "/etc/systemd is mounted read-only"),
+        ("folder /tmp 0 tmpfs rw /tmp", "error size", "0 MiB free in /tmp"),
         ("folder /var/lib/etcd", "warning size", "couldn't be checked"),
         ("no-resolver /etc/resolv.conf", "warning system", "no name server"),
     ]

@@ -59,6 +59,18 @@ import Testing
         #expect(harness.hosts.addressesThatRan(.release) == [Sample.address(3)])
     }
 
+    @Test func hostThatIsUpIsNeverCalledGone() async throws {
+        let cluster = Sample.cluster(controlPlane: [1, 2, 3], workers: [4])
+        let harness = HostsHarness(cluster)
+        for number in [1, 2] { harness.hosts.change(number) { $0.isSilent = true } }
+        for isRefused in [true, false] {
+            harness.hosts.change(4) { $0.refusesLogin = isRefused }
+            let error = await #expect(throws: SlipwayError.self) { try await harness.cloud(forNew: cluster).observe(Sample.identity) }
+            #expect(error?.address?.name == (isRefused ? "192.0.2.4" : "192.0.2.1"))
+            #expect((error?.hint?.text ?? "").contains("192.0.2.1 and 192.0.2.2 are gone for good") != isRefused)
+        }
+    }
+
     @Test func hostsOfAnOlderClusterAreMarkedOnce() async throws {
         let harness = try await HostsHarness.withTwoHosts()
         let release = HostRelease(Sample.design(2, .worker), of: Sample.identity, network: Sample.cluster().spec.network)

@@ -42,7 +42,7 @@ enum Sample {
     }
 
     private static let folders = (NodeFolder.all(on: .controlPlane, network: cluster().spec.network).map(\.path) + ["/opt/cni/bin"]).map {
-        "folder \($0) 18000 rw,relatime"
+        "folder \($0) 18000000000 ext4 rw,relatime /"
     }
 
     /// Returns the output of `templates/host/inspect.sh` on a healthy host.

@@ -299,9 +299,9 @@ import Testing
             "remove its line from the spec", #"? "slipway delete cluster \(cluster.name) -f FILE"#,
             "or delete the cluster with --forget-machines", "or leave them as they are: slipway delete cluster",
         ],
-        "DeadHostTests follows it": [", so then restore a backup", "your hands: slipway rotate cluster"],
+        "DeadHostTests follows it": [", so then restore it from", "your hands: slipway rotate cluster"],
         "it is a precaution, and DeadHostTests rotates the keys of such a cluster": [
-            "rotate the cluster's keys: slipway rotate", #"+ "slipway rotate cluster \(fleet.name) --authorities")"#,
+            "rotate the cluster's keys: slipway rotate", #"+ "slipway rotate cluster \(fleet.name) --all")"#,
         ],
         "it names the command that the user probably meant": ["to replace a machine: slipway delete machine"],
         "it needs machines with clocks, and ClockTests follows it": [#"? "slipway rotate cluster \(state.name) --authorities --yes""#],

@@ -91,7 +91,7 @@ import Testing
 
             let second = try await killLastControlPlaneHost(in: shell)
             let advice = try await run("validate", in: shell, exits: 2)
-            #expect(advice.contains("then restore a backup: slipway restore cluster demo"), "\(advice)")
+            #expect(advice.contains("then restore it from the remaining data: slipway restore cluster demo"), "\(advice)")
             let start = shell.clock.now
             try await run("update --yes", in: shell, exits: 69)
             #expect(shell.clock.now.timeIntervalSince(start) < 60, "nothing waits for an API that has no quorum")
@@ -133,6 +133,7 @@ import Testing
 
             try set(.running, of: [dead], in: shell)
             #expect(await clean("192.0.2.3", in: shell) == 0)
+            #expect(await clean("192.0.2.3", "--forget", "--yes", in: shell) == 77)
             #expect(try await run("validate", in: shell, exits: 2).contains("slipway clean host demo 192.0.2.3 --yes"))
             if !byUpdate {
                 try await shell.require("set", "pools.nodes.count=1")
@@ -189,6 +190,7 @@ import Testing
             for (line, code) in [("validate", Int32(2)), ("update --yes", 69), ("restore", 69)] {
                 let text = try await run(line, in: shell, exits: code)
                 #expect(text.contains(advice) && text.contains("slipway restore cluster demo"), "\(text)")
+                #expect(!text.contains("count to 2"), "\(text)")
             }
 
             let file = try shell.write(MatrixCluster(provider: .hosts, controlPlaneCount: 1).spec(), to: "one.yaml")

@@ -44,6 +44,12 @@ import Testing
         #expect(Invocation(["update", "cluster", "demo"]).complete(advice) == advice)
     }
 
+    @Test func fileOfARecoveryIsOnlySuggestedForAnotherRecovery() {
+        let recovery = Invocation(["update", "cluster", "demo", "--recover", "-f", "old.yaml"])
+        let advice: Advice = "\(slipway: "update cluster demo --yes"), or \(slipway: "get spec demo")"
+        #expect(recovery.complete(advice).text == "slipway update cluster demo --yes -f old.yaml --recover, or slipway get spec demo")
+    }
+
     @Test func everyCommandWithAStoreGetsItsOptions() {
         let options = "--state s --key-file k --passphrase-file p --kms-key alias/a"
         let invocation = Invocation(["status"] + options.split(separator: " ").map(String.init))

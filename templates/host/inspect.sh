@@ -9,11 +9,11 @@ echo "time $(date +%s.%N)"
 [ ! -d /run/systemd/system ] || systemctl --version | awk 'NR == 1 { print "systemd", $2 }'
 echo "cpus $(getconf _NPROCESSORS_ONLN)"
 awk '$1 == "MemTotal:" { print "memory", int($2 / 1024) }' /proc/meminfo
-# Prints `folder PATH FREE_MIB OPTIONS` for the file system that each of FOLDERS is on, or will be.
+# Prints `folder PATH FREE_BYTES TYPE OPTIONS MOUNT_POINT` for the file system that each of FOLDERS is on, or will be.
 for folder in $FOLDERS; do
     existing=$folder
     while [ ! -e "$existing/" ]; do existing=${existing%/*}; done
-    echo "folder $folder $(df -Pm "$existing/" | awk 'NR == 2 { print $4 }') $(findmnt --noheadings --output OPTIONS --target "$existing/" | tail -n 1)"
+    echo "folder $folder $(findmnt --noheadings --raw --bytes --output AVAIL,FSTYPE,OPTIONS,TARGET --target "$existing/" | tail -n 1)"
 done
 controllers=$(cat /sys/fs/cgroup/cgroup.controllers 2>/dev/null || awk '$4 == 1 { print $1 }' /proc/cgroups)
 for controller in cpu cpuset memory pids; do
@@ -104,7 +104,7 @@ resolver=/run/systemd/resolve/resolv.conf
 [ -e $resolver ] || resolver=/etc/resolv.conf
 awk '$1 == "nameserver" { all++; if ($2 ~ /^127\./ || $2 == "::1") own++ } END { if (all && own == all) print "resolver", FILENAME }' \
     $resolver 2>/dev/null
-grep -qsE '^[[:space:]]*nameserver[[:space:]]+[^[:space:]]' $resolver || echo "no-resolver $resolver"
+grep -qsE '^[[:space:]]*nameserver[[:space:]]+([0-9]+[.]|[0-9a-fA-F]*:)' $resolver || echo "no-resolver $resolver"
 
 # What iptables accepts, a table of nftables still drops: by a chain's policy, or by a rule for all packets. Reads `nft list ruleset`.
 dropping_tables() {

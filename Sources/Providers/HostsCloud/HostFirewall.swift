@@ -20,6 +20,7 @@ struct HostFirewall {
             MEMBERS=\(Self.membersPath)
             PORTS=\(Self.ports(on: role, limitsAPI: !inventory.apiSources.isEmpty).map(\.description).joined(separator: ","))
             POD_CIDR=\(inventory.network.podCIDR)
+            POD_LINKS="\(inventory.network.connectsPods ? "cni0 slipway0" : "+")"
             API_SOURCES="\(inventory.apiSources.map(\.description).joined(separator: " "))"
             """
     }

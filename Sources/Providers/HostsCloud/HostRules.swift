@@ -285,10 +285,7 @@ struct HostRules {
     }
 
     private var folders: [Finding] {
-        let rows = facts.lines.rows("folder")
-        return NodeFolder.all(on: role, network: inventory.network).flatMap { folder in
-            folder.findings(rows.first { $0.first == folder.path } ?? [])
-        }
+        NodeFolder.findings(of: NodeFolder.all(on: role, network: inventory.network), rows: facts.lines.rows("folder"))
     }
 
     private func lack(_ key: Substring, _ least: Int, _ unit: String) -> [Finding] {

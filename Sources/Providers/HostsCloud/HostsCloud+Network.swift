@@ -80,10 +80,14 @@ extension HostsCloud {
     /// Returns the observed value of the network's only part.
     func peersStatus(of cluster: ClusterIdentity) -> String {
         func list(_ hosts: [String]) -> String { hosts.count > 3 ? "\(hosts.count) hosts" : hosts.sorted().joined(separator: ", ") }
-        let outdated = outdatedHosts(table(of: cluster), in: cluster)
+        let table = table(of: cluster)
+        let outdated = outdatedHosts(table, in: cluster)
+        let changesFirewall = outdated.contains { member, _ in
+            (try? surveys[member.host.address]?.get().installation).map { table.changesFirewall(on: member, $0) } ?? false
+        }
         let behind = outdated.filter(\.damage.isEmpty).map { "\($0.member.host.address)" }
         let damaged = outdated.filter { !$0.damage.isEmpty }
-        var parts = behind.isEmpty ? [] : ["behind on \(list(behind))"]
+        var parts = behind.isEmpty ? [] : ["behind on \(list(behind))" + (changesFirewall ? " (the closed ports or access.api)" : "")]
         if !damaged.isEmpty {
             let items = Set(damaged.flatMap(\.damage)).sorted().joined(separator: ", ")
             parts.append("broken on \(list(damaged.map { "\($0.member.host.address)" })) (\(items))")
@@ -145,7 +149,9 @@ extension HostsCloud {
     func initialTags(for request: MachineRequest) -> NetworkTags {
         var known = request.tags.filter { [Tag.cluster, Tag.clusterUID, Tag.store, Tag.storeID].contains($0.key) }
         for (pool, ordinal) in inventory.highWater { known[Tag.highWaterPrefix + pool] = "\(ordinal)" }
-        let current = mergedTags(of: request.cluster)
+        var current = mergedTags(of: request.cluster)
+        // The records have the logins of other hosts, which a worker has no use for.
+        if request.role != .controlPlane { current.tags[Tag.hosts] = nil }
         return request.role == .controlPlane ? current.merged(with: NetworkTags(serial: -1, tags: known)) : current
     }
 

@@ -7,11 +7,7 @@ extension HostsCloud {
         if let preflighted, ContinuousClock.now < preflighted.until { asked = preflighted.hosts }
         preflighted = nil
         try await survey(allHosts.values.filter { !asked.contains($0.address) })
-        if inventory.requiresAllResponses, let (address, error) = unreachableHosts.min(by: { $0.key < $1.key }) {
-            throw SlipwayError(
-                .unreachable, at: Address(.host, "\(address)"), doing: "checking who owns it", cause: error.cause,
-                hint: (error.hint.map { "\($0); " } ?? "") + "\(inventory.removal.adviceIfGone(Array(unreachableHosts.keys)))")
-        }
+        if inventory.requiresAllResponses { try requireAllResponses() }
         try reportRefusedLogins()
         for host in impostors.sorted() where (try? surveys[host]?.get().claimFile?.cluster) == cluster {
             warnOnce(
@@ -19,6 +15,17 @@ extension HostsCloud {
                     + "if it has a copy of a control plane host's disk, reinstall it and rotate the cluster's keys")
         }
         return try observation(of: cluster)
+    }
+
+    /// A host that responds with another key, or refuses the login, is up. It comes first, and is never suggested for removal.
+    private func requireAllResponses() throws {
+        let failures = unreachableHosts.sorted { $0.key < $1.key }
+        let down = failures.filter { $0.value.code == .unreachable }.map(\.key)
+        guard let (address, error) = failures.first(where: { $0.value.code != .unreachable }) ?? failures.first else { return }
+        let removal: Advice? = down.contains(address) ? "\(inventory.removal.adviceIfGone(down))" : nil
+        throw SlipwayError(
+            .unreachable, at: Address(.host, "\(address)"), doing: "checking who owns it", cause: error.cause,
+            hint: [error.hint, removal].compactMap(\.self).nilIfEmpty?.joined(separator: "; "))
     }
 
     /// Keeps a refused login from passing for an outage. Throws if every machine refuses, because then the problem is the operator's login.

@@ -46,7 +46,9 @@ extension HostsCloud: HostChecking {
         let controlPlane = claimed.filter { $0.design.role == .controlPlane && silent[$0.host.address] == nil }.map(\.host)
         try await requireForwarding(on: controlPlane)
         if let host = controlPlane.first { try await requireAccessToAPI(on: host) }
-        try await requireFloatingAddress(on: controlPlane)
+        // A worker that is to join the control plane is wiped before it is checked as a new host.
+        let promoted = claimed.filter { $0.design.role == .worker && inventory.controlPlane.contains($0.host.address) }.map(\.host)
+        try await requireFloatingAddress(on: controlPlane + promoted.filter { silent[$0.address] == nil })
     }
 
     /// Checks the hosts of the given machines. Spare hosts aren't checked.
@@ -79,7 +81,7 @@ extension HostsCloud: HostChecking {
         let errors = report.hosts.flatMap { host in host.errors.map { "\n  \(host.address): \($0.cause)\n    \($0.remedy.text)" } }
         throw SlipwayError(
             .refused, at: Address(.cluster, spec.name), doing: "checking its hosts",
-            cause: "nothing was changed, because:" + errors.joined(),
+            cause: "no host was claimed, because:" + errors.joined(),
             hint: "to check them again: \(slipway: "validate hosts -f FILE")")
     }
 

@@ -40,6 +40,7 @@ extension HostsCloud: ExistingHostService {
             let isCurrent = survey.mark == release.token && survey.cleanerChecksum == PeerTable.checksum(of: release.script)
             return isCurrent ? nil : (member.host, release)
         }
+        if !unmarked.isEmpty { say("installing slipway-clean-host on \(TerminalText.counted(unmarked.count, "host"))") }
         _ = try await unmarked.concurrentMap(atOnce: Self.atOnce) { host, release in
             do {
                 try await self.run("lock_ours\nput_mark \(release.script.shellQuoted)", on: host, token: release.token, doing: "marking it")
@@ -64,6 +65,8 @@ extension HostsCloud: ExistingHostService {
             _ = try surveys[host.address]?.get()
             if hasData(of: name, in: cluster, on: host) {
                 try await release(host, HostRelease(former.design, of: cluster, network: inventory.network))
+            } else if host.hostKey == former.host.hostKey {
+                say("\(host.address) is clean already")
             } else {
                 reportWiped(host, formerly: name, in: cluster)
             }

@@ -143,6 +143,12 @@ extension PeerTable {
         return missing + changed.map { "\($0) was changed" } + stopped.map { "\($0) is stopped" } + disabled.map { "\($0) is disabled" }
     }
 
+    /// Returns whether the host's firewall has other settings than it should, or should have none.
+    func changesFirewall(on member: HostInventory.Member, _ found: HostSurvey.Installation) -> Bool {
+        let wanted = firewallFiles(of: member).first { $0.path == HostFirewall.settingsPath }
+        return found.checksums[HostFirewall.settingsPath] != wanted.map { Self.checksum(of: $0.text) }
+    }
+
     /// Returns the digest of the file that `putCommand` writes.
     static func checksum(of text: String) -> String { digest([text.hasSuffix("\n") ? text : text + "\n"]) }
 

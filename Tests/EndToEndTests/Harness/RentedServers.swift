@@ -51,7 +51,7 @@ struct RentedServers {
         let text = result.output + "\n" + result.errors
         let found = try unwrap(text.firstRange(of: start), "\(result.command) does not suggest '\(start)':\(result.outputTail)")
         let line = text[found.lowerBound...].prefix { !";,\n".contains($0) }
-        let words = line.split(separator: " ").map { $0 == "FILE" ? cluster.specFile : String($0) } + more
+        let words = line.split(separator: " ").map { $0 == "FILE" ? cluster.specFile : String($0.filter { $0 != "'" }) } + more
         guard words.first == "kubectl" else { return try await cluster.slipway(Array(words.dropFirst())) }
         return try await mock.run(at: .router, "kubectl", Array(words.dropFirst()))
     }

@@ -61,7 +61,8 @@ struct BadDayStory {
     private mutating func recoverOnNewComputer() async throws {
         servers.cluster.computer = "-new"
         try servers.writeSpec()
-        let lost = try await cluster.slipway("update", "cluster", name, "--recover", "-f", cluster.specFile).expect(66)
+        var lost = try await servers.validate().expect(66)
+        for _ in 1...2 { lost = try await servers.follow(lost, "slipway update cluster").expect(66) }
         let preview = try await servers.follow(lost, "slipway update cluster").expect(0).expect(saying: "used only to find the hosts")
         try preview.expect(saying: "the store has no archive of \(Traffic.image)")
         let records = try await servers.records()
@@ -82,7 +83,7 @@ struct BadDayStory {
         try await cluster.expectHealthy(controlPlane: [.cp1], workers: [])
         try await cluster.slipway("export", "kubeconfig", name).expect(0)
         try await cluster.kubectl("get", "configmap", "after")
-        try await cluster.slipway("clean", "host", name, holder.address, "--yes").expect(0).expect(saying: "no changes")
+        try await cluster.slipway("clean", "host", name, holder.address, "--yes").expect(0).expect(saying: "already counts as cleaned")
         try await cluster.slipway("clean", "host", name, Host.cp1.address, "--yes").expect(77).expect(saying: "it is in use")
 
         let report = try await servers.validate().expect(0).expect(saying: "was removed", false)

@@ -37,7 +37,7 @@ struct RentedSiteStory {
         try await mock.on(.cp2, "mount -t tmpfs -o size=64m tmpfs /opt")
         try await mock.on(.cp3, "mv /etc/resolv.conf /etc/resolv.kept")
         try await cluster.slipway("validate", "hosts", "-f", cluster.specFile).expect(2)
-            .expect(saying: "/opt/slipway is mounted with noexec").expect(saying: "64 MiB free in /opt/slipway")
+            .expect(saying: "/opt is mounted with noexec").expect(saying: "64 MiB free in /opt/slipway")
             .expect(saying: "lists no name server")
         for host in [Host.cp1, .cp2] { try await mock.on(host, "umount /opt") }
         try await mock.on(.cp3, "mv /etc/resolv.kept /etc/resolv.conf")
@@ -97,6 +97,8 @@ struct RentedSiteStory {
         try await expectClosed()
         try await mock.on(.cp1, "iptables -w -t mangle -C INPUT -p tcp --dport 9999 -j DROP")
 
+        try await expectNoWayAround()
+
         try await mock.cause(.reboot, .cp1)
         try await addIPv6()
         let starts = try await mock.on(
@@ -116,10 +118,31 @@ struct RentedSiteStory {
         try await servers.follow(report, "slipway update cluster").expect(0)
     }
 
+    private func expectNoWayAround() async throws {
+        try await mock.on(.cp1, "iptables -w -t mangle -I INPUT -j ACCEPT")
+        _ = try await until(within: .seconds(15), "Slipway's rule is first again") { () async throws -> Bool? in
+            try await outside.of(Host.cp1.address) == [OpenPorts.ssh] ? true : nil
+        }
+        try await mock.on(.cp1, "iptables -w -t mangle -D INPUT -j ACCEPT")
+
+        // Replies to an unused pod address take the default route, so the router could complete a connection.
+        let script = """
+            ip address add 10.244.200.5/32 dev lo
+            curl -sk --max-time 3 --interface 10.244.200.5 https://\(Host.cp1.address):10250/; echo $?
+            ip address del 10.244.200.5/32 dev lo
+            """
+        let status = try await mock.run(at: .router, "sh", ["-c", script]).output
+        try check(status == "28\n", "a connection from a pod's address doesn't time out: \(status)")
+        let pod = "/bin/busybox nc -w 3 \(Host.cp1.address) 10250 </dev/null"
+        for name in try await cluster.kubectl("get", "pods", "-l", "app=web", "-o", "name").split(separator: "\n") {
+            try await cluster.kubectl("exec", String(name), "--", "/bin/busybox", "sh", "-c", pod)
+        }
+    }
+
     private mutating func expectOpenWithoutFirewall() async throws {
         servers.settings = "      firewall: false\n"
         try servers.writeSpec()
-        try await cluster.update().expect(0).expect(saying: "these ranges have no effect")
+        try await cluster.update().expect(0).expect(saying: "these ranges have no effect").expect(saying: "the closed ports")
         try await outside.expect(OpenPorts.all, at: Host.cp1.address)
         try await outside.expect([OpenPorts.ssh, OpenPorts.api, 10250], at: Self.serverIPv6)
 

@@ -58,6 +58,10 @@ struct Invocation: Sendable {
             if !followsEdit, !command.isPreparation, lacking.contains("--file"), sharesFiles(with: path.words), !own.contains("--from") {
                 own += fileWords
             }
+            // The file that finds a lost cluster's hosts may be outdated, which only a recovery checks.
+            if words.contains("--recover"), !files.isEmpty, own.contains(fileWords), lacking.contains("--recover") {
+                own.append("--recover")
+            }
             let options = Self.storeOptions + (own.contains("--recover") ? ["--ssh-key"] : [])
             command.words = own + options.filter(lacking.contains).flatMap(arguments(for:)) + remote
             if Self.editingVerbs.contains(verb) { followsEdit = true }

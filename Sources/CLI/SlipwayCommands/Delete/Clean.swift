@@ -28,7 +28,10 @@ struct CleanHostCommand: AsyncParsableCommand {
     func run() async throws {
         let preview = Preview(console: Console.current, options: run)
         try await CommandContext.with(store, run: run) { context in
-            let result = try await CleanHost(context)(name, host: host, forgets: forget, yes: run.yes) { preview.show($0) }
+            let result = try await CleanHost(context)(name, host: host, forgets: forget, yes: run.yes) { plan in
+                // An empty plan would be shown as a cluster that matches its spec.
+                if !plan.isEmpty || run.output != .table { preview.show(plan) }
+            }
             try preview.finish(result)
         }
     }

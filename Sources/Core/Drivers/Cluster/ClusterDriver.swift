@@ -161,13 +161,7 @@ public struct ClusterDriver: Driver {
             NodePatch.design(design, on: node)
         }
         applications?.forget(daemonSets, on: name, areLost: true)
-        if let handover = VolumeHandover(of: name, state: state, cluster: cluster, login: machines) {
-            let mark: String? = try await handover.adoptVolumes(context: context) ? "true" : nil
-            if registered.annotations[WaitingVolume.nodeAnnotation] != mark {
-                let annotations: JSONValue = .object([WaitingVolume.nodeAnnotation: mark.map(JSONValue.string) ?? .null])
-                try await cluster.patchNode(name, ["metadata": ["annotations": annotations]])
-            }
-        }
+        let tookVolumes = try await handOverVolumes(to: registered, state: state, cluster: cluster, context: context)
         // Remove the taint last, so that pods are scheduled only after labels, route, reachability and proxy are verified.
         if try await podNetwork.isInstalled(at: context.run.now(), check: { try await hasNetwork(state, cluster) }) {
             if wasAdmitted { try await waitForHeartbeat(of: name, state: state, cluster: cluster, context: context) }
@@ -183,7 +177,20 @@ public struct ClusterDriver: Driver {
         try await update(name, cluster: cluster, context: context) { node in
             NodePatch.open(node)
         }
-        return wasAdmitted ? .unchanged : .changed
+        return wasAdmitted && !tookVolumes ? .unchanged : .changed
+    }
+
+    /// Gives the node its host's volumes, and notes on it whether some have to wait. Returns whether it took any.
+    private func handOverVolumes(to node: NodeObservation, state: ClusterState, cluster: any ClusterAccess, context: StepContext)
+        async throws -> Bool
+    {
+        guard let handover = VolumeHandover(of: node.name, state: state, cluster: cluster, login: machines) else { return false }
+        let (tookAny, isWaiting) = try await handover.adoptVolumes(context: context)
+        if isWaiting != (node.annotations[WaitingVolume.nodeAnnotation] != nil) {
+            let annotations: JSONValue = .object([WaitingVolume.nodeAnnotation: isWaiting ? "true" : .null])
+            try await cluster.patchNode(node.name, ["metadata": ["annotations": annotations]])
+        }
+        return tookAny
     }
 
     /// Returns whether the cluster has a pod network. A user-installed network runs in pods, so nodes are untainted before they are ready.

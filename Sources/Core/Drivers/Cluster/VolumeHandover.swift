@@ -69,9 +69,9 @@ package struct VolumeHandover {
     }
 
     /// Gives the node the volumes that its host had before. Call this before the node accepts pods.
-    /// - Returns: whether some are left, because their data is missing.
-    func adoptVolumes(context: StepContext) async throws -> Bool {
-        var isWaiting = false
+    /// - Returns: whether it took any, and whether some are left because their data is missing.
+    func adoptVolumes(context: StepContext) async throws -> (tookAny: Bool, isWaiting: Bool) {
+        var (tookAny, isWaiting) = (false, false)
         for var record in try await records() {
             if let text = record.data["replacing"]?.text,
                 let volume = HostVolume(try JSONDecoder().decode(JSONValue.self, from: Data(text.utf8)))
@@ -88,8 +88,9 @@ package struct VolumeHandover {
                 try await save(record)
             }
             isWaiting = isWaiting || !waiting.isEmpty
+            tookAny = tookAny || waiting.count < candidates.count
         }
-        return isWaiting
+        return (tookAny, isWaiting)
     }
 
     /// Returns the volumes that `adoptVolumes` has left, and whether it would take them now. Changes nothing.

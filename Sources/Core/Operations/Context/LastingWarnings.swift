@@ -2,13 +2,15 @@ import ClusterModel
 import PKI
 import Planning
 
-/// The risks that the store alone shows. Both `validate` and the commands that apply a spec repeat them until they are resolved.
+/// The risks that no plan resolves by itself. Both `validate` and the commands that apply a spec repeat them until they are resolved.
 struct LastingWarnings {
     private typealias Warning = ValidationReport.Warning
 
     let state: ClusterState
     let spec: ClusterSpec
     let secrets: ClusterSecrets?
+    /// What was last seen of the removed hosts, by machine name.
+    let conditions: [String: HostCondition]?
     let context: OperationContext
 
     func all() async throws -> [ValidationReport.Warning] { removedHosts + openPorts + (try await lostImages()) }
@@ -16,13 +18,16 @@ struct LastingWarnings {
     private var removedHosts: [Warning] {
         state.removedHosts.compactMap { record in
             let kinds = secrets?.unrotated(record.keys ?? [:]) ?? []
-            guard !kinds.isEmpty else { return nil }
+            let condition = conditions?[record.machine.name]
+            guard !kinds.isEmpty, condition != .wiped else { return nil }
+            let clean: Advice = "clean it: \(slipway: "clean host \(state.name) \(record.address) --yes")"
+            let rotate: Advice =
+                "if its disk is out of your hands: \(slipway: "rotate cluster \(state.name) \(words: kinds.map { "--\($0.rawValue)" }) --yes")"
             let held = record.machine.role == .controlPlane ? "the cluster's keys and etcd's data" : "certificates that the cluster accepts"
             return Warning(
                 name: .removedHost, address: Address(.host, record.address),
                 cause: "\(record.address) was removed while it didn't answer, and still has \(held)",
-                remedy: "once it is back, clean it: \(slipway: "clean host \(state.name) \(record.address) --yes"); if its disk is out of "
-                    + "your hands: \(slipway: "rotate cluster \(state.name) \(words: kinds.map { "--\($0.rawValue)" }) --yes")")
+                remedy: condition?.hasData == true ? clean : "once it is back, \(clean); \(rotate)")
         }
     }
 

@@ -58,6 +58,11 @@ extension ClusterSession {
             images[try await infrastructure.cloud.architecture(of: type), default: []].formUnion(
                 uses.flatMap { use in releases.flatMap { spec.addonImages(on: use.1, for: $0) } })
         }
+        // Existing machines most likely have a loaded image whose archive was lost with the store, so that must not block their repair.
+        for image in spec.images ?? [] where plan.newMachines.isEmpty {
+            guard try await !ImageStore(state.name, in: context.store).has(image.sha256) else { continue }
+            images = images.mapValues { $0.filter { "\($0)" != image.name } }
+        }
         for (type, machines) in Dictionary(grouping: machines, by: \.instanceType) {
             roles[try await infrastructure.cloud.architecture(of: type), default: []].formUnion(machines.map(\.role))
         }

@@ -52,7 +52,7 @@ extension Phases {
     func reportLastingWarnings() async throws {
         let lasting = LastingWarnings(
             state: try await open.session.known(), spec: desired.spec, secrets: try await open.secretsCache.existing(),
-            context: open.context)
+            conditions: await open.memory.observation?.cloud.hostConditions, context: open.context)
         for warning in try await lasting.all() { open.context.say("warning: \(warning.cause); \(warning.remedy)") }
     }
 }

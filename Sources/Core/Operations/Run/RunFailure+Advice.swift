@@ -23,10 +23,13 @@ extension RunFailure {
         let unknown = seen.cluster.api.status == .ready ? [] : state.machines.values.filter { $0.isNew != true }
         let broken = seen.machines(of: state, where: \.isBroken).union(unknown.map(\.name))
             .subtracting(plan.targets(of: .deleteMachine))
+        // The error of a host that is down already says how to remove it, together with any others.
+        let adviseThemselves = Set(plan.steps.filter { $0.guards.contains(.hostResponds) }.map(\.machineName))
         var failure = self
         for (index, error) in report.errors.enumerated() {
             // A refusal is about other machines or about pods.
             guard error.code != .refused, let address = error.address, [.host, .service, .node].contains(address.kind),
+                !adviseThemselves.contains(address.machine),
                 let machine = state.machines[address.machine], machine.isNode, state.etcd.isInitialised,
                 broken.contains(machine.name) || error.code == .unreachable && address.kind == .host,
                 let advice = state.replacementAdvice(for: machine), error.hint?.parts.contains(advice.parts) != true

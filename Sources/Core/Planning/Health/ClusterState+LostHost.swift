@@ -14,7 +14,7 @@ extension ClusterState {
         let next: Advice =
             members.isEmpty || EtcdQuorum(voters: members.count).isMet(by: members.count - lost.count)
             ? "then run: \(slipway: "update cluster \(name) --yes")"
-            : "etcd has no quorum without \(lost.count == 1 ? "it" : "them"), so then restore a backup: \(slipway: "restore cluster \(name)")"
+            : "etcd has no quorum without \(lost.count == 1 ? "it" : "them"), so then restore it from the remaining data: \(slipway: "restore cluster \(name)")"
         let edits = HostRemoval(desired.spec).adviceIfGone(lost.compactMap { $0.host?.address })
         return "\(edits): \(slipway: "edit cluster \(name)"); \(next)"
     }

@@ -139,6 +139,8 @@ public enum Validation {
                 switch statuses[entry.name] {
                 case .running?: break
                 case let status?: problems.add(address, "the machine is \(status.rawValue)", revive(entry))
+                case nil where observation.cloud.hostConditions?[entry.name]?.hasData == true:
+                    problems.add(address, "its host has lost its claim file, /etc/slipway/host.json", update)
                 case nil: problems.add(address, entry.absence, update)
                 }
             }

@@ -2,6 +2,7 @@ import ClusterModel
 import Crypto
 import Foundation
 import HostFiles
+import Planning
 import StateStore
 import TestSupport
 import Testing
@@ -83,6 +84,16 @@ import Testing
             _ = try await MoveState(harness.context, to: other.store)("demo")
             #expect(try await harness.store.images.list("demo").isEmpty)
             #expect(try await ImageStore("demo", in: other.store).open(web.file.sha256) != nil)
+        }
+    }
+
+    @Test func lostArchiveDoesNotBlockExistingMachines() async throws {
+        try await Harness.withCluster { harness in
+            _ = try await load([try archive("web", "web:1", in: harness)], harness)
+            try await ImageStore("demo", in: harness.store).removeAll()
+            _ = try await load([try archive("db", "db:1", in: harness)], harness)
+            let warnings = try await ValidateCluster(harness.context)("demo").warnings.filter { $0.name == .lostImage }
+            #expect(warnings.map { $0.cause.contains("web:1") && !$0.cause.contains("db:1") } == [true])
         }
     }
 

@@ -19,8 +19,20 @@ public struct CleanHost: Sendable {
         let planner: PlanRun.PlanMaker = { open, desired, _ in
             let seen = try await open.observe()
             var records = try Self.removedHosts(named: host, in: try await open.session.known())
+            if records.isEmpty {
+                context.say("\(host) already counts as cleaned; if it was only forgotten, run slipway-clean-host --yes on it")
+            }
             if forgets {
+                if let running = records.first(where: { seen.cloud.hostConditions?[$0.machine.name] == .running }) {
+                    throw SlipwayError(
+                        .refused, at: Address(.host, running.address), doing: "forgetting it",
+                        cause: "it is up, and still runs the cluster's services",
+                        hint: "turn it off, or clean it: \(slipway: "clean host \(name) \(running.address) --yes")")
+                }
                 for record in records {
+                    if seen.cloud.hostConditions?[record.machine.name] == .idle {
+                        context.say("warning: \(record.address) still has the cluster's keys and data")
+                    }
                     if yes { try await open.session.record(.hostLeft(HostRecord(record.machine, .cleaned))) }
                     context.say(
                         "\(record.address) \(yes ? "now counts" : "would count") as cleaned: Slipway stops checking it and warning about it"

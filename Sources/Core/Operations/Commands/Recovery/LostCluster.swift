@@ -58,6 +58,11 @@ struct LostCluster {
         var error = SlipwayError(
             .notFound, at: Address(.cluster, name), doing: doing, cause: "neither the store nor the cloud's tags know it",
             hint: "the cluster was deleted already, or --state names another store")
+        if isRecovering, !clouds.contains(where: \.provider.traits.listsHosts) {
+            error.hint =
+                (error.hint ?? "")
+                + "; on your own hosts, only its spec can find it: \(slipway: "update cluster \(name) --recover -f FILE")"
+        }
         if isRecovering, let uid, !named.isEmpty {
             error.cause = "no cluster of this name has the uid \(uid)"
             error.hint = "there are: \(named.map(\.identity.uid).sorted().joined(separator: ", "))"

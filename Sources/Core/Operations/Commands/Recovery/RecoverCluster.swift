@@ -141,6 +141,7 @@ public struct RecoverCluster: Sendable {
             // A machine on an unreachable host is known only by its node. Without the API, every listed host must therefore respond.
             _ = try await context.infrastructure(strict).cloud.observe(cluster)
         }
+        if infrastructure.cloud.provider.traits.listsHosts { warnOfSilentControlPlane(in: rebuilt.state, seen: survey.seen) }
         var state = rebuilt.state
         if let recorded = old?.issuers {
             // No machine knows where issuers were published.
@@ -169,6 +170,16 @@ public struct RecoverCluster: Sendable {
         await say(lines.map(Advice.init(text:)) + [rotation].compactMap(\.self), log: session)
         // These lines stay out of the run log, because scripts and files may hold credentials.
         if isBundleNewer { for line in RecoveredSpec.review(desired, stored: old?.desired, given: spec) { context.say("\(line)") } }
+    }
+
+    /// Hosts that were removed while they were down don't know that, and describe the cluster as it was then.
+    private func warnOfSilentControlPlane(in state: ClusterState, seen: CloudObservation) {
+        let responding = Set(seen.machines.map(\.name))
+        let silent = state.machines.controlPlane.filter { !responding.contains($0.name) }.compactMap { $0.host?.address }.sorted()
+        guard !silent.isEmpty else { return }
+        context.say(
+            "warning: recovered without \(silent.map(\.description).joined(separator: " and ")); if the other control plane hosts were "
+                + "removed earlier, this is their outdated cluster: turn them off, and recover again before you change anything")
     }
 
     /// Adds the machines that survive only as nodes or etcd members.

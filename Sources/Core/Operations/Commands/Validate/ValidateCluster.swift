@@ -76,7 +76,9 @@ public struct ValidateCluster: Sendable {
                 HealthWarnings(
                     desired: desired, state: state, observation: observation, probes: probes, history: history, now: context.run.now()
                 ).all
-            report.warnings += try await LastingWarnings(state: state, spec: desired.spec, secrets: known, context: context).all()
+            report.warnings += try await LastingWarnings(
+                state: state, spec: desired.spec, secrets: known, conditions: observation.cloud.hostConditions, context: context
+            ).all()
             if state.hasLostSecrets(secrets) {
                 // Only the cloud can be queried without secrets. The other conditions would report outages that don't exist.
                 report.conditions.removeAll { ![.network, .machines].contains($0.name) }

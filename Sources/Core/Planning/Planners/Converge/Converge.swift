@@ -9,6 +9,10 @@ struct Converge {
     init(_ input: PlanningInput, fleet changes: Fleet) throws {
         fleet = try FleetSituation(changes, input: input)
         builder.warnings = fleet.silentHostWarnings + changes.selectionWarnings
+        for (name, condition) in (input.observation.cloud.hostConditions ?? [:]).sorted(by: { $0.key < $1.key }) where condition.hasData {
+            guard input.state.machines[name] != nil else { continue }
+            builder.warnings.append("the host of \(name) has lost its claim file, so it is cleaned without a drain; its volumes stay")
+        }
     }
 
     /// - Parameters:

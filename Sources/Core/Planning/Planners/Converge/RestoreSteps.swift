@@ -75,7 +75,7 @@ struct RestoreSteps {
         builder.warnings.append(
             "if \(left.sorted().map(\.description).joined(separator: " and ")) come back, they serve the old data as a second cluster "
                 + "until an update cleans them; afterwards, make clients distrust them: "
-                + "\(slipway: "rotate cluster \(fleet.name) --authorities")")
+                + "\(slipway: "rotate cluster \(fleet.name) --all")")
     }
 
     /// Returns the machine to restore onto: the one with the oldest release, even if it has to be started first, because an older etcd
