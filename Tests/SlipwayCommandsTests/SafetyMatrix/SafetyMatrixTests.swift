@@ -105,8 +105,10 @@ import Testing
         let storeOnly = ["replace", "set", "edit", "state", "unlock"]
         // `NarrowCommandTests` covers these.
         let amending = ["load", "login"]
+        // This needs a removed host, which `DeadHostTests` has.
+        let forRemovedHosts = ["clean"]
         let interactive = ["ssh"]
-        let known = Set(readOnly + storeOnly + amending + interactive + MatrixCase.Command.allCases.map(\.verb))
+        let known = Set(readOnly + storeOnly + amending + forRemovedHosts + interactive + MatrixCase.Command.allCases.map(\.verb))
         #expect(Set(Slipway.configuration.subcommands.map { $0._commandName }) == known)
     }
 }
