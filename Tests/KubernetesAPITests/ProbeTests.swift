@@ -20,6 +20,27 @@ import Testing
         }
     }
 
+    @Test func serviceIsReachedIfItsServerSaysAnything() async throws {
+        let answers = [
+            MockResponse.json("404 page not found", status: 404),
+            .status(503, "ServiceUnavailable", "remote error: tls: certificate required"),
+            .status(503, "ServiceUnavailable", "no endpoints available"), .status(500, "InternalError", #"failed calling webhook \"b\""#),
+        ]
+        try await withMockServer([("GET /api/v1/namespaces/a/services/https:b:443/proxy/", answers)]) { client, _ in
+            var failures: [String?] = []
+            for _ in answers { failures.append(try await client.probe(.service(namespace: "a", name: "b", port: 443))) }
+            #expect(failures == [nil, nil, "no endpoints available", #"failed calling webhook "b""#])
+        }
+    }
+
+    @Test func refusedWriteOfASecretStillNamesTheWebhook() async throws {
+        let refusal = MockResponse.status(500, "InternalError", #"failed calling webhook \"policy.example.com\": EOF"#)
+        try await withMockServer([("PATCH /api/v1/namespaces/a/secrets/b", [refusal, refusal, refusal])]) { client, _ in
+            let error = await #expect(throws: SlipwayError.self) { try await client.rewrite(path: "/api/v1/namespaces/a/secrets/b") }
+            #expect(error?.hint?.text.contains("policy.example.com") == true)
+        }
+    }
+
     @Test func accessReviewReportsADenial() async throws {
         let answers = [true, false].map { MockResponse.json(#"{"status":{"allowed":\#($0)}}"#, status: 201) }
         try await withMockServer([("POST /apis/authorization.k8s.io/v1/subjectaccessreviews", answers)]) { client, _ in

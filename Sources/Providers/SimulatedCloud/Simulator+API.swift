@@ -139,6 +139,9 @@ private struct SimulatedAPI: ClusterAccess {
                 $0.unauthorizedUsers?.contains(user) == true ? "\(user) may not \(verb) \(resource)" : nil
             }
         }
+        if case .service(let namespace, let name, _) = request {
+            return try await reading("proxy to \(name)") { $0.isServed(name, in: namespace) ? nil : "no endpoints available" }
+        }
         guard case .kubelet(let node) = request else { return try await reading("dry run of a pod") { $0.podRefusal } }
         return try await simulator.read(.apiRead, "api kubelet of \(node)") { contents in
             guard uid(contents) != nil else { throw unreachable() }
@@ -242,7 +245,10 @@ private struct SimulatedAPI: ClusterAccess {
     }
 
     /// Simulated Deployments have no rollouts. The rig tests those with the real controller.
-    func patch(path: String, _ patch: JSONValue) async throws { throw Simulator.unknown("a patch of \(path)") }
+    func patch(path: String, _ patch: JSONValue) async throws {
+        guard let key = Simulator.Network.webhookKey(at: path) else { throw Simulator.unknown("a patch of \(path)") }
+        try await changing("patch \(key)") { $0.objects[key] = $0.objects[key]?.merging(patch) }
+    }
 
     func rewrite(path: String) async throws { try await changing("rewrite \(path)") { _ in } }
 
@@ -275,6 +281,7 @@ private struct SimulatedAPI: ClusterAccess {
                 return contents.lease(of: service, in: cluster, simulator.moment)
             }
         }
+        if let key = Simulator.Network.webhookKey(at: path) { return try await reading(key) { $0.objects[key] } }
         if let kind = Simulator.Network.listedKind(at: path) {
             return try await reading("list of \(kind)") { $0.list(kind, at: path) }
         }

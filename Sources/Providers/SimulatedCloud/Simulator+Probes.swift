@@ -53,7 +53,8 @@ extension Simulator.Network {
 
     private static let listedKinds = [
         "apiservices": "APIService", "events": "Event", "endpointslices": "EndpointSlice", "jobs": "Job",
-        "networkpolicies": "NetworkPolicy", "persistentvolumes": "PersistentVolume", "pods": "Pod", "serviceaccounts": "ServiceAccount",
+        "namespaces": "Namespace", "networkpolicies": "NetworkPolicy", "persistentvolumes": "PersistentVolume", "pods": "Pod",
+        "serviceaccounts": "ServiceAccount",
         "mutatingwebhookconfigurations": "MutatingWebhookConfiguration", "services": "Service", "storageclasses": "StorageClass",
         "validatingwebhookconfigurations": "ValidatingWebhookConfiguration",
     ]
@@ -61,6 +62,20 @@ extension Simulator.Network {
     /// Returns the kind of the list at an API path, if Slipway reads that list.
     static func listedKind(at path: String) -> String? {
         path.text(beforeAnyOf: "?").words(between: "/").last.flatMap { listedKinds[$0] }
+    }
+
+    /// Returns the key in `objects` of the webhook configuration at an API path.
+    static func webhookKey(at path: String) -> String? {
+        guard let name = path.text(after: "webhookconfigurations/") else { return nil }
+        return "\(path.has("/mutating") ? "Mutating" : "Validating")WebhookConfiguration/\(name)"
+    }
+
+    /// Returns whether a ready pod is behind a Service.
+    func isServed(_ service: String, in namespace: String) -> Bool {
+        let selector = objects["Service/\(namespace)/\(service)"]?["spec"]?["selector"]?.members.compactMapValues(\.text)
+        return selector.map { labels in
+            pods.contains { $0.namespace == namespace && $0.isServing && LabelSelector(matchLabels: labels).matches($0.labels) }
+        } ?? false
     }
 
     /// Lists the objects of a kind. No pods run behind simulated Services, so each counts as one ready endpoint.

@@ -4,7 +4,12 @@ import Operations
 /// Formats the result of a restore drill.
 enum BackupReportText {
     static func text(_ report: BackupReport) -> String {
-        var text = """
+        var text =
+            report.durable.map {
+                "backup \($0.backup), from \($0.source), is the newest that would survive the machines\n"
+                    + "  started with \(counted($0.objects, "object")), and decrypted \(counted($0.secrets, "Secret"))\n\n"
+            } ?? ""
+        text += """
             backup \(report.backup) of cluster \(report.cluster), from \(report.source)
               started on Kubernetes \(report.kubernetesVersion), with \(counted(report.objects, "object"))
               decrypted \(counted(report.secrets, "Secret"))

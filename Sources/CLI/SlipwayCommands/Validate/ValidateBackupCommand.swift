@@ -8,7 +8,8 @@ struct ValidateBackupCommand: AsyncParsableCommand {
         usage: "slipway validate backup <name> [<backup>] [-o <output>] [options]",
         discussion: """
             Starts the backup in a throwaway etcd and API server, decrypts its Secrets, and lists the objects that a restore would lose \
-            and bring back. It takes no lock, doesn't change the cluster, and also works after the cluster is gone.
+            and bring back. It takes no lock, doesn't change the cluster, and also works after the cluster is gone. If the \
+            newest backup is only on a machine, it also tests the newest one that would survive the machines.
 
             Exits with 2 if the backup is damaged, a key is missing, or the backup doesn't start.
             """)

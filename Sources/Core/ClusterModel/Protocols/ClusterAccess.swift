@@ -104,6 +104,17 @@ public enum APIProbeRequest: Sendable, Equatable {
     case kubelet(node: String)
     /// Asks whether a user is authorized to apply a verb to a core resource, in all namespaces.
     case authorize(user: String, verb: String, resource: String)
+    /// Creates an object in the collection at an API path, as a dry run.
+    case create(JSONValue, in: String)
+    /// Writes the object at an API path unchanged, as a dry run.
+    case update(path: String)
+    /// Connects to a Service's pods over TLS, through the API server. Any response counts as success.
+    case service(namespace: String, name: String, port: Int)
+
+    /// Returns the admission webhook that an API server's error says it couldn't call.
+    public static func uncallableWebhook(in error: String) -> String? {
+        error.firstMatch(of: /failed calling webhook "([a-z0-9.-]+)"/).map { String($0.1) }
+    }
 }
 
 public struct NodeChanges: Sendable, Equatable {

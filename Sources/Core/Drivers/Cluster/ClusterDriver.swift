@@ -31,6 +31,9 @@ public struct ClusterDriver: Driver {
     /// Returns the stored renderings of `manifests`, including earlier ones.
     package var renderings: @Sendable () async throws -> [StoredObjects] = { [] }
     package var helm: (any HelmAccess)?
+    /// Whether the plan may set aside webhooks that are down.
+    package var setsWebhooksAside = false
+    private let webhooks = WebhookGate()
     private let podNetwork = PodNetworkCheck()
     /// Returns the problems of the control plane and of one machine.
     let problems: @Sendable (_ machine: String) async throws -> [String]
@@ -65,9 +68,15 @@ public struct ClusterDriver: Driver {
         let state = await context.state()
         let cluster = try await api.access(state)
         guard case .cluster(let action) = step.action else { throw step.wrongDriverError(to: .cluster) }
+        if action == .waitForAPI { try await waitForAPI(cluster, state: state, context: context) }
+        try await setWebhooksAside(for: .nodes, in: cluster, state: state, context: context)
         switch action {
-        case .waitForAPI: return try await waitForAPI(cluster, state: state, context: context)
-        case .applyManifests:
+        case .waitForAPI: return .changed
+        case .applyManifests(let digest):
+            // A plan that was made without the API couldn't see this, and a needless write might meet a webhook that is down.
+            let record = try await cluster.get(path: ClusterManifests.recordPath)
+            guard ClusterManifests.digest(in: record, cluster: state.identity) != digest else { return .unchanged }
+            if state.restoring != nil { try await setWebhooksAside(for: .everything, in: cluster, state: state, context: context) }
             for object in try NodeContents.manifests(state) { try await cluster.apply(object) }
             return .changed
         case .applyAddon(let digest, let version, let resets):
@@ -117,7 +126,13 @@ public struct ClusterDriver: Driver {
         }
     }
 
-    private func waitForAPI(_ cluster: any ClusterAccess, state: ClusterState, context: StepContext) async throws -> StepOutcome {
+    func setWebhooksAside(for scope: WebhookGate.Scope, in cluster: any ClusterAccess, state: ClusterState, context: StepContext)
+        async throws
+    {
+        if setsWebhooksAside { try await webhooks.open(for: scope, in: cluster, state: state, context: context) }
+    }
+
+    private func waitForAPI(_ cluster: any ClusterAccess, state: ClusterState, context: StepContext) async throws {
         let lines = ProgressOnChange(context.progress)
         let ready = try await context.run.poll(every: .milliseconds(250), for: ClusterDriver.readyTimeout) {
             let health = await cluster.health()
@@ -125,7 +140,7 @@ public struct ClusterDriver: Driver {
             lines.report(health.progress)
             return nil
         }
-        guard ready == nil else { return .changed }
+        guard ready == nil else { return }
         let health = await cluster.health()
         let controlPlaneNode = state.machines.controlPlane.map(\.name).min()
         throw SlipwayError(

@@ -83,6 +83,7 @@ package struct ClusterClients: Sendable {
         cluster.renderings = { [objects] in try await objects.renderings() }
         cluster.helm = infrastructure.helm
         cluster.cloudToken = infrastructure.cloudToken
+        cluster.setsWebhooksAside = plan.startsNodes
         cluster.absent = machines.absent
         cluster.evictionOrder = EvictionOrder(for: plan, seen: seen)
         let drivers: [Action.Kind: any Driver] = [

@@ -179,6 +179,7 @@ struct ClusterSession: Sendable {
         let current = await memory.observation ?? seen
         return try await RunContext.waiting { [plan] in
             var plan = try await addingOutages(to: plan, towards: desired, seen: current, drain: drain)
+            plan = await addingWebhookNotice(to: plan, state: state, seen: current)
             plan = try await addingDrift(plan, desired: desired, state: state, seen: seen)
             plan = try await addingHelmForecast(plan, desired: desired, state: state, seen: seen, drain: drain)
             return try await addingObjectForecast(plan, desired: desired, state: state, seen: seen, drain: drain)

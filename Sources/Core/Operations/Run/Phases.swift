@@ -146,6 +146,10 @@ struct Phases {
             report = try await open.runCleaningUpOnFailure(
                 reviewed, operation: name, removes: run.acceptedRisks.contains(.removeFailedMachines))
         } catch let failure as RunFailure {
+            // A rerun sets them aside again. If the API is down, `validate` reports them until a later command ends.
+            let hadAPI =
+                seen.cluster.api.status == .ready || failure.report.outcomes[Step.id(Address(.cluster, state.name), .waitForAPI)] != nil
+            if plan.startsNodes, hadAPI { try? await open.putWebhooksBack(in: session.known(), waits: false) }
             // A rerun soaks the applications that this run has moved, and only the baseline shows which those are.
             let soaks = SoakTimes(of: plan, state: state, spec: desired.spec, seen: seen, drain: reviewed.drain)
             if soaks.byMachine.isEmpty { await dropBaselineIfUnharmed() }

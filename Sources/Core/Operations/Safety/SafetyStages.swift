@@ -71,6 +71,7 @@ extension Phases {
         let plans = results.map(\.plan)
         try await recordHosts()
         try await deleteStaleNodes()
+        try await putWebhooksBack(after: plans)
         try await verifyMachines(after: results)
         try await markMachinesFinished()
         try await verifyApplications(after: plans, isResumed: isResumed)

@@ -6,11 +6,11 @@ extension KubernetesClient {
             let answer: APIResponse
             switch probe {
             case .createPod(let pod):
-                let request = APIRequest(
-                    .post, try APIPath.pods(namespace: pod["metadata"]?["namespace"]?.text ?? "default"), query: [("dryRun", "All")],
-                    body: .init(type: "application/json", bytes: try pod.canonicalBytes()))
-                // A webhook may take 30 seconds to time out, and only then does the API server's response name it.
-                answer = try await transport.exchange(request, within: limits.call * 3.5)
+                let path = try APIPath.pods(namespace: pod["metadata"]?["namespace"]?.text ?? "default")
+                answer = try await dryRun(.post, path, pod, as: "application/json")
+            case .create(let object, let path): answer = try await dryRun(.post, path, object, as: "application/json")
+            case .update(let path): answer = try await dryRun(.patch, path, [:], as: "application/merge-patch+json")
+            case .service(let namespace, let name, let port): return try await connectionFailure(to: "\(name):\(port)", in: namespace)
             case .kubelet(let node):
                 answer = try await transport.exchange(APIRequest(.get, "\(try APIPath.node(node))/proxy/healthz"), within: limits.call)
             case .authorize(let user, let verb, let resource):
@@ -30,5 +30,20 @@ extension KubernetesClient {
         } catch let error as KubernetesAPIError {
             throw error.report(doing: "checking the cluster", at: nil, server: transport.server)
         }
+    }
+
+    private func dryRun(_ method: APIRequest.Method, _ path: String, _ body: JSONValue, as type: String) async throws -> APIResponse {
+        var request = try APIRequest(target: "\(path)?dryRun=All")
+        (request.method, request.body) = (method, .init(type: type, bytes: try body.canonicalBytes()))
+        // A webhook may take 30 seconds to time out, and only then does the API server's response name it.
+        return try await transport.exchange(request, within: limits.call * 3.5)
+    }
+
+    private func connectionFailure(to service: String, in namespace: String) async throws -> String? {
+        let request = try APIRequest(target: "/api/v1/namespaces/\(namespace)/services/https:\(service)/proxy/")
+        let failure = HTTPFailure(try await transport.exchange(request, within: limits.connect))
+        // Only the API server's own responses have a reason. A server that demands a client certificate has been reached.
+        let isUnreachable = ["ServiceUnavailable", "NotFound"].contains(failure.reason) && !failure.message.contains("remote error")
+        return isUnreachable ? TerminalText.clean(failure.message) : nil
     }
 }

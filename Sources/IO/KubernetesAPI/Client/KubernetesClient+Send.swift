@@ -3,7 +3,18 @@ import ClusterModel
 extension KubernetesClient {
     /// Sends a request and retries transient failures until the deadline. Throws `KubernetesAPIError` for any status other than 2xx.
     func send(_ request: APIRequest) async throws -> APIResponse {
-        let deadline = ContinuousClock.now + limits.call
+        do {
+            return try await send(request, within: limits.call)
+        } catch KubernetesAPIError.timedOut(let time) where request.method != .get {
+            // A ready server is probably waiting for a webhook, and names it only after the webhook's own timeout.
+            let readiness = try? await transport.exchange(APIRequest(.get, "/readyz"), within: limits.call / 5)
+            guard readiness?.status == 200 else { throw KubernetesAPIError.timedOut(time) }
+            return try await send(request, within: limits.call * 1.5, attempts: 1)
+        }
+    }
+
+    private func send(_ request: APIRequest, within time: Duration, attempts: Int? = nil) async throws -> APIResponse {
+        let deadline = ContinuousClock.now + time
         var attempt = 1
         while true {
             do {
@@ -12,7 +23,7 @@ extension KubernetesClient {
                     throw KubernetesAPIError.refused(HTTPFailure(answer, withholdingMessage: request.carriesSecret))
                 }
                 return answer
-            } catch let error as KubernetesAPIError where error.isTransient && attempt < limits.attempts {
+            } catch let error as KubernetesAPIError where error.isTransient && attempt < attempts ?? limits.attempts {
                 let delay = error.retryAfter ?? .milliseconds(100 << attempt)
                 // If the delay would pass the deadline, fail now and let the caller decide.
                 guard ContinuousClock.now + delay < deadline else { throw error }

@@ -4,7 +4,8 @@ import Synchronization
 /// A Kubernetes API client with one connection pool and one client certificate.
 ///
 /// Every call times out after `Limits.call` and throws `SlipwayError`, or `CancellationError` if its task is cancelled. All calls are
-/// idempotent, so transient failures (no connection, a broken connection, 429 and 5xx) are retried a few times within that limit.
+/// idempotent, so transient failures (no connection, a broken connection, 429 and 5xx) are retried a few times within that limit. A
+/// write that times out on a ready server gets one more attempt.
 ///
 /// Works with Kubernetes 1.20 and later.
 public final class KubernetesClient: ClusterAccess {

@@ -11,6 +11,8 @@ struct HTTPFailure: Sendable, Equatable {
     var causes: [StatusObject.Cause] = []
     /// The delay that the server requests before a retry.
     var retryAfter: Duration?
+    /// The admission webhook that the API server couldn't call.
+    var webhook: String?
 
     /// Whether the object doesn't exist, as opposed to the path not being served.
     var isMissingObject: Bool { status == 404 && reason == "NotFound" }
@@ -77,6 +79,7 @@ extension HTTPFailure {
         let seconds = answer.retryAfter.flatMap { Int($0) } ?? explanation?.details?.retryAfterSeconds
         // HTTP also allows a date here, but Kubernetes never sends one. A day is longer than any caller waits.
         retryAfter = seconds.flatMap { $0 > 0 ? .seconds(min($0, 86_400)) : nil }
+        webhook = explanation?.message.flatMap(APIProbeRequest.uncallableWebhook)
         if withholdingMessage {
             message = "the API's message is withheld, because it may quote the secret"
             causes = (explanation?.details?.causes ?? []).map { cause in

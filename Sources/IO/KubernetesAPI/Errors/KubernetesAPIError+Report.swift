@@ -38,6 +38,8 @@ extension KubernetesAPIError {
         case .unreachable, .timedOut, .interrupted: "check that the control plane machines are running and reachable from this host"
         case .untrusted: "check that the clocks are correct and that the credentials belong to this cluster"
         case .refused(let failure) where failure.status == 401: "the client certificate may have expired, or belong to another cluster"
+        case .refused(let failure) where failure.webhook != nil:
+            "the webhook \(failure.webhook ?? "") fails closed and doesn't answer: repair its server, or delete its configuration with kubectl"
         case .refused(let failure) where failure.isTransient: "try again in a moment"
         case .refused(let failure) where failure.isImmutableFieldError:
             "the object has to be re-created: save its data, delete it with kubectl, and run the same command again"

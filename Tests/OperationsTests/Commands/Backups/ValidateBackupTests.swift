@@ -44,8 +44,20 @@ extension ValidateBackup {
             await session.release()
             #expect(newest.source == Harness.controlPlaneNode && newest.differences.flatMap(\.broughtBack) == ["etcd at \(new)"])
             #expect(named.source == store.files.location && named.differences.flatMap(\.broughtBack) == ["etcd at \(old)"])
+            #expect(newest.durable?.backup == old && newest.durable?.source == store.files.location && named.durable == nil)
             #expect(named.secrets == 1 && harness.simulator.changes.all.isEmpty)
             _ = try await expectError(.notFound) { _ = try await drill(harness, "20200101T000000Z-1") }
+        }
+    }
+
+    @Test func snapshotOnAMachineDoesNotHideThatTheStoredBackupIsDamaged() async throws {
+        try await Harness.withCluster { harness in
+            let (old, new) = (try await backUp(harness), try await backUp(harness))
+            let store = BackupStore("demo", in: harness.store)
+            try await store.remove(store.records(uid: nil).filter { $0.id == new })
+            try await harness.store.backups.write("demo/\(old)/0000.part", [1])
+            let error = try await expectError(.no) { _ = try await drill(harness) }
+            #expect(error.cause.contains("damaged"))
         }
     }
 

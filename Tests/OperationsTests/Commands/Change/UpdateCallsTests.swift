@@ -27,8 +27,8 @@ import Testing
             let result = try await harness.update()
             #expect(result.plan.isEmpty)
             let made = harness.simulator.calls.merging(before, uniquingKeysWith: -).filter { $0.value > 0 }
-            // The five reads are the API's health, the nodes, the Helm releases, and two records of what was applied.
-            #expect(made == [.preflight: 1, .observe: 1, .script: 6, .apiRead: 5 + lists])
+            // The reads are the API's health, the nodes, the Helm releases, two records of what was applied, and two kinds of webhook.
+            #expect(made == [.preflight: 1, .observe: 1, .script: 6, .apiRead: 7 + lists])
         }
     }
 

@@ -27,6 +27,7 @@ extension ClusterDriver {
         {
             return .unchanged
         }
+        if state.restoring != nil { try await setWebhooksAside(for: .everything, in: access, state: state, context: context) }
         let isUpgrade = before?.wasInstalled ?? false
         if isUpgrade, lacksToken { try await cloud?.checkThatTokenCanWrite(state, now: context.run.now()) }
         let all = try addon.objects(input)

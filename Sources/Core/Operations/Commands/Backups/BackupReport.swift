@@ -15,6 +15,14 @@ public struct BackupReport: Codable, Sendable, Equatable {
         public var reverted: [String] = []
     }
 
+    /// A second backup that passed.
+    public struct Durable: Codable, Sendable, Equatable {
+        public var backup: String
+        public var source: String
+        public var objects: Int
+        public var secrets: Int
+    }
+
     public var cluster: String
     public var backup: String
     /// The store, bucket, machine or file that the backup was read from.
@@ -30,11 +38,15 @@ public struct BackupReport: Codable, Sendable, Equatable {
     /// The kinds that one side couldn't list, each with the reason.
     public var skippedKinds: [String: String]
     public var seconds: Double
+    /// The newest backup that would survive the machines, if `backup` wouldn't and the user named none.
+    public var durable: Durable?
 }
 
 extension ObjectInventory {
     /// The drill's API server adds its own certificate authority to this object.
     private static let rewrittenByDrill = Key(kind: "ConfigMap", namespace: "kube-system", name: "extension-apiserver-authentication")
+
+    var secretCount: Int { objects.keys.count { $0.kind == "Secret" } }
 
     /// Returns the changes that restoring these objects over `live` would make, ordered by namespace and kind.
     func differences(from live: ObjectInventory) -> [BackupReport.Difference] {

@@ -26,7 +26,8 @@ public struct ValidateBackup: Sendable {
         self.read = read
     }
 
-    /// - Parameter wanted: a backup's id, or the path of a file created by `etcdctl snapshot save`. Nil selects the newest backup.
+    /// - Parameter wanted: a backup's id, or the path of a file created by `etcdctl snapshot save`. Nil selects the newest backup,
+    ///   and also the newest one that would survive the machines.
     /// - Throws: `.no` if the backup is damaged, lacks a key or doesn't start; `.notFound` if there is no such backup.
     public func callAsFunction(_ name: String, backup wanted: String? = nil) async throws -> BackupReport {
         let start = context.run.now()
@@ -35,11 +36,9 @@ public struct ValidateBackup: Sendable {
         defer { withExtendedLifetime(opened) {} }
         // A file's generated id means nothing to the user, so messages name its path.
         let id = wanted ?? opened.backup.id
-        guard let file = opened.backup.file, let version = opened.spec.kubernetesVersion else {
-            throw SlipwayError(.bug, doing: "opening backup \(id)", cause: "it has no file or no Kubernetes release")
-        }
-        context.say("starting backup \(id) in a throwaway etcd and API server \(version)")
-        let snapshot = Snapshot(file: file, spec: opened.spec, version: version, encryptionKeys: opened.secrets.bytes(of: .encryptionKeys))
+        var durable: BackupReport.Durable?
+        if wanted == nil, opened.isOnMachine { durable = try await validate(durable: opened.newestDurable, of: name, state: state) }
+        let snapshot = try self.snapshot(of: opened, id: id)
         let (stored, live) = try await withChildTasks { tasks -> (ObjectInventory, Result<ObjectInventory, any Error>) in
             let live = tasks.start { try await liveObjects(of: state, opened) }
             let stored = try await objects(in: snapshot, id: id, of: name)
@@ -52,10 +51,28 @@ public struct ValidateBackup: Sendable {
         case .failure(let error): notCompared = SlipwayError(wrapping: error, doing: "listing the cluster's objects").cause
         }
         return BackupReport(
-            cluster: name, backup: id, source: opened.source, kubernetesVersion: version, objects: stored.objects.count,
-            secrets: stored.objects.keys.count { $0.kind == "Secret" }, notCompared: notCompared,
+            cluster: name, backup: id, source: opened.source, kubernetesVersion: snapshot.version, objects: stored.objects.count,
+            secrets: stored.secretCount, notCompared: notCompared,
             differences: stored.differences(from: current), skippedKinds: current.unlisted.merging(stored.unlisted) { $1 },
-            seconds: (context.run.now().timeIntervalSince(start) * 10).rounded() / 10)
+            seconds: (context.run.now().timeIntervalSince(start) * 10).rounded() / 10, durable: durable)
+    }
+
+    private func validate(durable id: String?, of name: String, state: ClusterState?) async throws -> BackupReport.Durable? {
+        guard let id else {
+            context.say("warning: no backup would survive the machines; copy one to the store: \(slipway: "backup cluster \(name)")")
+            return nil
+        }
+        let opened = try await open(id, of: name, state: state)
+        defer { withExtendedLifetime(opened) {} }
+        let stored = try await objects(in: snapshot(of: opened, id: id), id: id, of: name)
+        return BackupReport.Durable(backup: id, source: opened.source, objects: stored.objects.count, secrets: stored.secretCount)
+    }
+
+    private func snapshot(of opened: Opened, id: String) throws -> Snapshot {
+        guard let file = opened.backup.file, let version = opened.spec.kubernetesVersion else {
+            throw SlipwayError(.bug, doing: "opening backup \(id)", cause: "it has no file or no Kubernetes release")
+        }
+        return Snapshot(file: file, spec: opened.spec, version: version, encryptionKeys: opened.secrets.bytes(of: .encryptionKeys))
     }
 
     /// Returns nil if the cluster is gone or its state is damaged. Its backups don't depend on the state.
@@ -71,6 +88,7 @@ public struct ValidateBackup: Sendable {
     }
 
     private func objects(in snapshot: Snapshot, id: String, of name: String) async throws -> ObjectInventory {
+        context.say("starting backup \(id) in a throwaway etcd and API server \(snapshot.version)")
         var inventory: ObjectInventory
         do {
             inventory = try await read(snapshot)
@@ -122,6 +140,9 @@ extension ValidateBackup {
         var uid: String
         var spec: ClusterSpec
         var secrets: ClusterSecrets
+        var isOnMachine = false
+        /// The newest backup in the store or a bucket, if this one is on a machine.
+        var newestDurable: String?
     }
 
     /// Opens the copy that outlives the most: the store's, then the bucket's, then a machine's.
@@ -183,7 +204,10 @@ extension ValidateBackup {
         }
         guard let machines, let holder = holders[id] else { throw restore.missing(id, of: name, known: known) }
         let (temporary, copy) = try await RunContext.waiting { try await machines.fetch(id, from: holder) }
-        return opened(RestoreCluster.LocatedBackup(id: id, file: copy, temporary: temporary), from: holder)
+        var fetched = opened(RestoreCluster.LocatedBackup(id: id, file: copy, temporary: temporary), from: holder)
+        fetched.isOnMachine = true
+        fetched.newestDurable = known.last { own.chosen($0) != nil || sent.sizes[$0] != nil }
+        return fetched
     }
 
     /// Returns a machine for each snapshot. An unreachable cloud only causes a warning, because the other backups matter most then.
