@@ -4,6 +4,8 @@
 #   SOURCE       the pod bridge's address, so that packets are routed like those of pods
 #   POD_PREFIX   the prefix length of the pod range. With it, Services are tested from a network namespace on the bridge
 #   PEERS        NAME,BRIDGE[,POD...] for each machine to ping
+#   BURST        the number of pings with which each peer is tested for lost packets
+#   HOST_PORTS   ADDRESS,PORT,POD_ADDRESS,POD_PORT for each port that this machine forwards to a pod
 #   API_SERVICE  the address of the kubernetes Service
 #   API_SERVERS  NAME,ADDRESS,PORT for each of its endpoints
 #   PROXY        kube-proxy's health endpoint
@@ -83,6 +85,19 @@ answers_tcp() {
     return 1
 }
 
+# loses_packets ADDRESS: a busy machine may miss the last replies, so one bad burst isn't enough.
+loses_packets() {
+    for _ in 1 2; do
+        received=$(ping -n -q -c "$BURST" -i 0.002 -W 1 -I "$SOURCE" "$1" 2>/dev/null | sed -n 's/.* \([0-9]*\) received.*/\1/p')
+        [ "${received:-$BURST}" -le $((BURST - BURST / 16)) ] || return 1
+    done
+}
+
+connects() { socat -u OPEN:/dev/null "TCP4:$1:$2,connect-timeout=1.5" 2>/dev/null; }
+
+# A pod that doesn't listen isn't the machine's fault.
+test_host_port() { connects "$1" "$2" || ! connects "$3" "$4" || connects "$1" "$2" || echo "host-port $2"; }
+
 test_peer() {
     name=$1 bridge=$2
     shift 2
@@ -92,16 +107,17 @@ test_peer() {
         return
     fi
     # The bridge belongs to the machine. Only a packet to a pod is forwarded.
-    result=ok
+    result=ok target=$bridge
     for pod; do
         if answers_ping "$pod"; then
             # Nothing listens on the discard port, so the pod's programs notice nothing.
-            answers_tcp "$pod" 9 && result=ok && break
+            answers_tcp "$pod" 9 && result=ok target=$pod && break
             result=no-tcp
         elif [ "$result" = ok ]; then
             result=pods
         fi
     done
+    if [ "$result" = ok ] && [ -n "$BURST" ] && loses_packets "$target"; then result=lossy; fi
     echo "peer $name $result"
 }
 
@@ -318,6 +334,7 @@ has_pod='' pod_link='' enter=''
 if [ -n "$POD_PREFIX" ] && attach_pod 2>/dev/null; then has_pod=yes; fi
 for peer in $PEERS; do with_fields test_peer "$peer" & done
 for server in $API_SERVERS; do as_pod with_fields test_api_server "$server" & done
+for port in $HOST_PORTS; do with_fields test_host_port "$port" & done
 for unit in $UNITS; do with_fields test_unit "$unit" & done
 for server in $DNS_PODS; do echo "dns $server $(response_code "$server" "$DNS_QUERY")" & done
 [ -z "$DNS_SERVICE" ] || as_pod test_dns_service &
@@ -333,6 +350,7 @@ for server in $DNS_PODS; do echo "dns $server $(response_code "$server" "$DNS_QU
 
 [ -z "$SOURCE" ] || [ "$(cat /proc/sys/net/ipv4/ip_forward)" = 1 ] || echo "forwarding off"
 [ -z "$SOURCE" ] || [ "$(cat /proc/sys/net/bridge/bridge-nf-call-iptables 2>/dev/null)" != 0 ] || echo "bridge-filter off"
+[ -z "$KUBELET" ] || grep -qsw localhost /etc/hosts || timeout 2 getent hosts localhost >/dev/null || echo "localhost unknown"
 if [ -n "$FLOATING" ]; then
     if [ -n "$(ip -4 -o address show to "$FLOATING/32")" ]; then echo "floating held"; else echo "floating free"; fi
 fi

@@ -40,7 +40,7 @@ enum MachineScript {
         case .readUnitLog, .readJournal, .waitForKubelet: return .success("a line of the log\n")
         case .checkAPI:
             return .success(machine.isHealthy(.apiserver, moment) && contents.hasQuorum(cluster, moment) ? "ok\n200\n" : "\n000\n")
-        case .readDeprecatedAPIs:
+        case .readAPIMetrics:
             guard machine.isHealthy(.apiserver, moment) else { return .status(false) }
             return .success(contents.networks[cluster.uid]?.metrics ?? "")
         case .queryDNS(let server):
@@ -178,7 +178,7 @@ extension HostScript.Name {
     /// Whether the script counts as a change, which makes it a failpoint.
     var isChange: Bool {
         switch self {
-        case .login, .checkTools, .verifyHostKey, .readHostKey, .observe, .readUnitLog, .readJournal, .checkAPI, .readDeprecatedAPIs,
+        case .login, .checkTools, .verifyHostKey, .readHostKey, .observe, .readUnitLog, .readJournal, .checkAPI, .readAPIMetrics,
             .queryDNS, .pingBridge, .probe, .listenInPod, .connectToPod, .readBinariesVersion, .readDigests, .checkDiskSpace,
             .checkBinaries, .findImage, .releaseImages, .readCertificates, .readSettings, .readRecoveryBundle, .readRecoveryDigest,
             .watchServices, .listUnhealthyServices, .waitForKubelet, .createEtcdUser, .checkEtcdData, .checkEtcdHealth, .checkEtcdResponds,

@@ -51,23 +51,20 @@ import Testing
         ("FailedCreatePodSandBox", "failed to get sandbox image: failed to pull image", true),
         ("FailedCreatePodSandBox", "an error that nobody has listed", true),
         ("FailedMount", #"MountVolume.SetUp failed for volume "kube-api-access-x5lxg" : no space left on device"#, true),
-        ("FailedCreatePodSandBox", #"failed to get sandbox runtime: no runtime for "gvisor" is configured"#, false),
-        ("FailedCreatePodSandBox", "container init was OOM-killed (memory limit too low?)", false),
-        ("FailedCreatePodSandBox", "write /proc/sys/net/ipv4/tcp_syncookies: invalid argument", false),
         ("FailedMount", #"MountVolume.SetUp failed for volume "settings" : configmap "settings" not found"#, false),
         ("FailedMount", #"MountVolume.SetUp failed for volume "share" : mount failed: exit status 32"#, false),
         ("FailedMount", #"MountVolume.SetUp failed for volume "kube-api-access-x5lxg" : serviceaccounts "web" not found"#, false),
         ("FailedMount", "Unable to attach or mount volumes: timed out waiting for the condition", false),
     ]
 
-    @Test(arguments: errors) func onlyTheNodesOwnErrorsCount(reason: String, message: String, counts: Bool) {
-        let failures = PodStarts.failures(of: [Self.pod("stuck", created: 1000)], events: [Self.event(reason, message)])
+    @Test(arguments: errors) func podWithoutSettingsOfItsOwnShowsItsNodesFault(reason: String, message: String, counts: Bool) {
+        let failures = PodStarts.failures(of: [Self.pod("stuck", created: 1000)], events: [Self.event(reason, message)], now: 2000)
         #expect(failures.count == (counts ? 1 : 0))
     }
 
     @Test func failuresThatAreBriefOrOverDontCount() {
         let (stuck, failure) = (Self.pod("stuck", created: 1000), Self.event("FailedCreatePodSandBox", Self.noPlugin))
-        func count(_ pods: [PodObservation], _ events: [JSONValue]) -> Int { PodStarts.failures(of: pods, events: events).count }
+        func count(_ pods: [PodObservation], _ events: [JSONValue]) -> Int { PodStarts.failures(of: pods, events: events, now: 2000).count }
         #expect(count([stuck], [Self.event("FailedCreatePodSandBox", Self.noPlugin, seconds: 20)]) == 0)
         #expect(count([stuck], [failure, Self.event("Pulling", "Pulling image")]) == 0)
         #expect(count([Self.pod("stuck", created: 1000, address: "10.244.1.5")], [failure]) == 0)

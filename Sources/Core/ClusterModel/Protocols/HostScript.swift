@@ -19,7 +19,7 @@ public struct HostScript: Sendable, Equatable {
         case login, checkTools, installPackages
         case stageHostKey, activateHostKey(String), verifyHostKey, readHostKey
 
-        case observe, readUnitLog, readJournal, checkAPI, readDeprecatedAPIs
+        case observe, readUnitLog, readJournal, checkAPI, readAPIMetrics
         case queryDNS(server: IPv4Address), pingBridge(IPv4Address)
         case probe(peers: [String], components: [NodeService], testsService: Bool, testsBridge: Bool, testsFloatingAddress: Bool)
         case listenInPod, connectToPod(IPv4Address)

@@ -70,12 +70,31 @@ public struct PodObservation: Codable, Sendable, Equatable {
         public var targetNode: String?
         /// The scheduler's reason for not placing it.
         public var unschedulable: String?
+        /// Until it has a sandbox, the values of those of its settings that can keep it from getting one.
+        @Transient public var sandboxSettings: [String: String]?
+        /// The image of a container that the runtime fails to create.
+        @Transient public var uncreatedImage: String?
+        /// The TCP ports that its node forwards to it.
+        @Transient public var forwardedPorts: [ForwardedPort]?
 
         public init(isCritical: Bool = false, usesHostNetwork: Bool = false, targetNode: String? = nil, unschedulable: String? = nil) {
             self.isCritical = isCritical
             self.usesHostNetwork = usesHostNetwork
             self.targetNode = targetNode
             self.unschedulable = unschedulable
+        }
+    }
+
+    public struct ForwardedPort: Sendable, Equatable {
+        /// Nil for all of the node's addresses.
+        public var hostIP: IPv4Address?
+        public var hostPort: Int
+        public var containerPort: Int
+
+        public init(hostIP: IPv4Address? = nil, hostPort: Int, containerPort: Int) {
+            self.hostIP = hostIP
+            self.hostPort = hostPort
+            self.containerPort = containerPort
         }
     }
 

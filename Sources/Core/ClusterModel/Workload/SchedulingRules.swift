@@ -37,6 +37,8 @@ public struct SchedulingRules: Codable, Sendable, Hashable {
     /// For example `443/TCP`.
     public var hostPorts: [String] = []
     public var priority = 0
+    /// True if the pod waits for room rather than displace pods of a lower priority.
+    public var neverPreempts: Bool?
     /// Descriptions of the spec's other scheduling rules, which Slipway doesn't evaluate.
     public var ignored: [String] = []
 

@@ -50,11 +50,11 @@ package struct ClusterClients: Sendable {
         return try await RunContext.waiting { await observer.addingWorkload(to: seen, state: state) }
     }
 
-    /// Returns one API server's metrics on deprecated APIs. Queries the server directly if logging in to its machine fails.
-    func deprecatedAPIMetrics(of machine: MachineEntry, state: ClusterState) async throws -> String {
+    /// Returns one API server's metrics with these names. Queries the server directly if logging in to its machine fails.
+    func metrics(_ names: [String], of machine: MachineEntry, state: ClusterState) async throws -> String {
         let admin = try await secretsCache.secrets().adminEndpoint(url: "", ttl: APIConnection.certificateLifetime, now: run.now())
         let answer = try? await infrastructure.hosts.run(
-            DeprecatedAPIMetrics.script, on: login.endpoint(machine.name, state: state),
+            APIServerMetrics.script(for: names), on: login.endpoint(machine.name, state: state),
             input: Array("\(admin.certificate)\n".utf8) + admin.key.reveal(), timeout: .seconds(30))
         guard let answer else { return try await api.withDirectAccess(machine, state: state) { try await $0.metrics() } }
         guard answer.exitStatus == 0 else { throw SlipwayError(.unreachable, doing: "querying the API server", cause: answer.errorText) }

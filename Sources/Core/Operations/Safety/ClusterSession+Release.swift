@@ -63,7 +63,7 @@ extension ClusterSession {
         // Each server knows only its own clients. A broken one is no reason to stop, because the upgrade replaces it.
         for machine in controlPlane.sorted(by: { $0.name < $1.name }) {
             do {
-                let metrics = try await RunContext.waiting { try await clients.deprecatedAPIMetrics(of: machine, state: located) }
+                let metrics = try await RunContext.waiting { try await clients.metrics([RemovedAPI.metric], of: machine, state: located) }
                 found.formUnion(RemovedAPI.inUse(metrics, upTo: version.minor))
             } catch let error as SlipwayError {
                 context.say("clients of \(machine.name) were not checked for removed APIs: \(error.cause)")

@@ -11,14 +11,12 @@ struct RemovedAPI: Hashable, Comparable, CustomStringConvertible {
 
     static func < (left: Self, right: Self) -> Bool { (left.minor, left.resource) < (right.minor, right.resource) }
 
-    private static let metric = DeprecatedAPIMetrics.name + "{"
+    static let metric = "apiserver_requested_deprecated_apis"
 
     /// Returns the APIs that the metrics report as used, and that are removed in `minor` or earlier.
     static func inUse(_ metrics: String, upTo minor: Int) -> Set<RemovedAPI> {
         var found: Set<RemovedAPI> = []
-        for line in metrics.split(separator: "\n") where line.hasPrefix(metric) && !line.hasSuffix(" 0") {
-            var labels: [String: String] = [:]
-            for match in line.matches(of: /([a-z_]+)="([^"]*)"/) { labels[String(match.1)] = String(match.2) }
+        for labels in APIServerMetrics.samples(of: metric, in: metrics).map(\.labels) {
             guard let release = labels["removed_release"]?.split(separator: "."), release.count == 2, release[0] == "1",
                 let removed = Int(release[1]), removed <= minor, let version = labels["version"], let resource = labels["resource"]
             else { continue }

@@ -34,7 +34,7 @@ public struct HealthWarnings: Sendable {
 
     public var all: [ValidationReport.Warning] {
         let groups: [[Warning?]] = [
-            unfinished, pendingRolls, [reboots], budgets, pendingObjects, strandedVolumes, [podRoles], edits,
+            unfinished, pendingRolls, [reboots], budgets, pendingObjects, strandedVolumes, [podRoles], edits, webhooks,
             [dnsSpread, podPolicy, backups, evenControlPlane, zones, release, ownClock],
         ]
         return groups.joined().compactMap(\.self)
@@ -175,6 +175,18 @@ public struct HealthWarnings: Sendable {
         return warning(
             .admission, "a policy refused a test pod in the namespace default: \(refusal)",
             "if your own pods are refused too, check: \(state.kubectl) get \(ProbeRules.policyKinds(behind: refusal))")
+    }
+
+    private var webhooks: [Warning] {
+        let aside = (probes.api?.webhooks ?? []).filter(\.isSetAside).map {
+            warning(
+                .admission, "the webhook \($0.name) is set aside for the cluster's own requests, by a command that hasn't finished",
+                "run that command again, or: \(slipway: "update cluster \(state.name) --yes")")
+        }
+        return aside
+            + (probes.api?.untestedWebhooks ?? []).map {
+                warning(.admission, "every call to the webhook \($0.name) has failed, and no dry run can test it", $0.remedy(in: state))
+            }
     }
 
     private static let backupMaximumDays = 7

@@ -125,7 +125,8 @@ extension Validation.View {
     func systemPods() -> Condition {
         guard let workload = observation.cluster.workload else { return unreadable(.systemPods, "pods") }
         let pods = workload.pods.filter { $0.namespace == Validation.systemNamespace || $0.details?.isCritical == true }
-        let problems = pods.filter { !$0.isReady && !$0.isFinished && !$0.isEnding }.map { pod in
+        // A task isn't expected to be ready.
+        let problems = pods.filter { !$0.isReady && !$0.isFinished && !$0.isEnding && $0.traits?.runsOnce != true }.map { pod in
             Problem(
                 Address(.pod, pod.title),
                 pod.node == nil

@@ -54,6 +54,7 @@ extension PodObject {
             if let number = port.hostPort, number > 0 { rules.hostPorts.append("\(number)/\(port.protocol ?? "TCP")") }
         }
         rules.priority = spec.priority ?? 0
+        if spec.preemptionPolicy == "Never" { rules.neverPreempts = true }
 
         let resources: [String] = containers.flatMap { Array(($0.resources?.requests ?? [:]).keys) }
         rules.ignored = Set(resources).subtracting(["cpu", "memory"]).sorted().map { "requests for \($0)" }

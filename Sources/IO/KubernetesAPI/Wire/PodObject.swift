@@ -13,8 +13,13 @@ struct PodObject: Decodable, Sendable {
         }
 
         struct Container: Decodable, Sendable {
-            struct Resources: Decodable, Sendable { var requests: [String: String]? }
+            struct Resources: Decodable, Sendable {
+                var requests: [String: String]?
+                var limits: [String: String]?
+            }
             struct Port: Decodable, Sendable {
+                var hostIP: String?
+                var containerPort: Int?
                 var hostPort: Int?
                 var `protocol`: String?
             }
@@ -41,6 +46,12 @@ struct PodObject: Decodable, Sendable {
         var priority: Int?
         var schedulerName: String?
         var resourceClaims: [JSONValue]?
+        var preemptionPolicy: String?
+        var securityContext: JSONValue?
+        var dnsConfig: JSONValue?
+        var runtimeClassName: String?
+        var hostUsers: Bool?
+        var setHostnameAsFQDN: Bool?
     }
 
     struct Affinity: Decodable, Sendable {
@@ -108,6 +119,7 @@ struct PodObject: Decodable, Sendable {
         }
 
         var name: String?
+        var image: String?
         var state: State?
         var lastState: State?
         var restartCount: Int?
@@ -170,13 +182,17 @@ extension PodObject {
             && (spec?.volumes ?? []).contains { $0.emptyDir != nil && !expendable.contains($0.name ?? "") }
     }
 
-    /// Scheduling details, or nil for an ordinary pod that has a node.
+    /// Nil for an ordinary pod that has started.
     private var details: PodObservation.Details? {
         let hasPriority = ["system-cluster-critical", "system-node-critical"].contains(spec?.priorityClassName)
-        let details = PodObservation.Details(
+        var details = PodObservation.Details(
             isCritical: hasPriority && isService, usesHostNetwork: spec?.hostNetwork == true, targetNode: spec?.affinity?.nodeName,
             unschedulable: status?.conditions?.first { $0.type == "PodScheduled" && $0.status == "False" }?.message)
-        return details == PodObservation.Details() ? nil : details
+        if status?.phase == "Pending", status?.podIP == nil { details.sandboxSettings = sandboxSettings }
+        details.uncreatedImage = containers.first { $0.state?.waiting?.reason == "CreateContainerError" }?.image
+        details.forwardedPorts = forwardedPorts
+        let isOrdinary = details.sandboxSettings == nil && details.uncreatedImage == nil && details.forwardedPorts == nil
+        return isOrdinary && details == PodObservation.Details() ? nil : details
     }
 
     var observation: PodObservation {

@@ -16,6 +16,21 @@ public struct MachineProbe: Sendable {
         }
     }
 
+    /// A port that the machine forwards to a pod.
+    public struct HostPort: Sendable {
+        var host: IPv4Address
+        var pod: IPv4Address
+        var port: PodObservation.ForwardedPort
+
+        public init(_ port: PodObservation.ForwardedPort, of pod: IPv4Address, on machine: IPv4Address) {
+            host = port.hostIP ?? machine
+            self.pod = pod
+            self.port = port
+        }
+
+        fileprivate var fields: String { "\(host),\(port.hostPort),\(pod),\(port.containerPort)" }
+    }
+
     public var role: MachineRole
     /// The address of its pod bridge. Nil if the user installs the pod network.
     public var source: IPv4Address?
@@ -23,6 +38,9 @@ public struct MachineProbe: Sendable {
     public var podPrefix: Int?
     public var mtu: Int?
     public var peers: [Peer] = []
+    /// Whether the peers are also tested for lost packets.
+    public var countsLosses = false
+    public var hostPorts: [HostPort] = []
     /// The address of the `kubernetes` Service. If it is set, kubelet and containerd are tested too.
     public var apiService: IPv4Address?
     /// The addresses of that Service's endpoints, by machine.
@@ -72,6 +90,7 @@ public struct MachineProbe: Sendable {
             ("DNS_QUERY", Self.serviceQuery), ("ROOT_QUERY", Self.rootQuery), ("RESOLV_CONF", NodePaths.podResolvConf),
             ("UNITS", components.compactMap { unit in ports[unit].map { "\(unit.rawValue),\($0)" } }.joined(separator: " ")),
             ("API_NAME", apiName), ("CONTROL_PLANE", controlPlane.joined(separator: " ")),
+            ("BURST", countsLosses ? "64" : nil), ("HOST_PORTS", hostPorts.map(\.fields).joined(separator: " ")),
             ("DISKS", disks.joined(separator: " ")), ("API_SERVERS", servers.joined(separator: " ")),
         ]
         let name = HostScript.Name.probe(
@@ -94,6 +113,7 @@ public struct MachineProbe: Sendable {
         result.restarting = result.restarting.filter { Self.isWatched($0.key) }
         result.apiServers = result.apiServers.filter { apiServers[$0.key] != nil }
         result.dropIns = result.dropIns.filter { Self.isWatched($0.unit) }
+        result.closedHostPorts.formIntersection(hostPorts.map(\.port.hostPort))
         if apiName == nil { result.foreignAPIServers = [] }
         if floatingAddress == nil { result.holdsFloatingAddress = nil }
         return result
@@ -127,6 +147,8 @@ extension MachineProbe {
             case pods
             /// Its pods respond to pings, but TCP connections to them time out.
             case noTCP = "no-tcp"
+            /// More than one packet in twenty is lost.
+            case lossy
         }
 
         /// A file that changes one of Slipway's units, and isn't Slipway's.
@@ -169,6 +191,9 @@ extension MachineProbe {
         public var time: Int?
         public var peers: [String: Reach] = [:]
         public var reachesService = true
+        /// The ports that don't lead to their pods, although those listen.
+        public var closedHostPorts: Set<Int> = []
+        public var resolvesLocalhost = true
         /// Whether each API server's machine answers connections from pods, by name.
         public var apiServers: [String: Bool] = [:]
         /// The link towards other nodes' pods, if forwarding is off on it.
@@ -212,6 +237,8 @@ extension MachineProbe {
                 case ("time", 2): time = Int(words[1])
                 case ("peer", 3): peers[words[1]] = Reach(rawValue: words[2])
                 case ("service", 2): reachesService = false
+                case ("host-port", 2): if let port = Int(words[1]) { closedHostPorts.insert(port) }
+                case ("localhost", 2): resolvesLocalhost = false
                 case ("api-server", 3): apiServers[words[1]] = words[2] == "ok"
                 case ("link-forwarding", 2): if words[1].isShortWord, !words[1].contains("/") { closedLink = words[1] }
                 case ("dropping", 2): if words[1].isShortWord, droppingChains.count < 4 { droppingChains.append(words[1]) }

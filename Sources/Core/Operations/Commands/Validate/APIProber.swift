@@ -16,15 +16,15 @@ struct APIProber: Sendable {
     }
 
     func everything(
-        kubelets: [String], nodes: [NodeObservation], pods: [PodObservation], version: KubernetesVersion?, includesRoles: Bool
+        kubelets: [String], nodes: [NodeObservation], pods: [PodObservation], version: KubernetesVersion?, includesRoles: Bool,
+        errors: @escaping @Sendable () async throws -> APIErrors
     ) async throws -> Probes.API {
         // Older releases can't select Services by type.
         let selector = version?.isAtLeast(1, 33) == true ? "?fieldSelector=spec.type%3DLoadBalancer" : ""
         let more: [Test] = [
             test(\.startEvents) { try await startEvents(of: pods) },
             queueTest(pods),
-            webhookTest("validatingwebhookconfiguration"),
-            webhookTest("mutatingwebhookconfiguration"),
+            { try await ExtensionProber(access: access).results(errors: errors) },
             test(\.apiServices) {
                 try await items("/apis/apiregistration.k8s.io/v1/apiservices?labelSelector=!kube-aggregator.kubernetes.io/automanaged")
             },
@@ -135,50 +135,6 @@ struct APIProber: Sendable {
 
     private final class Failures: Sendable {
         let byNode = Mutex<[String: String]>([:])
-    }
-
-    private func webhookTest(_ kind: String) -> Test {
-        {
-            let configurations = try await items("/apis/admissionregistration.k8s.io/v1/\(kind)s")
-            let names = configurations.flatMap { configuration -> [(String, String)] in
-                let title = "\(kind)/\(configuration["metadata"]?["name"]?.text ?? "")"
-                return (configuration["webhooks"]?.elements ?? []).map { ($0["name"]?.text ?? "", title) }
-            }
-            let dead = try await deadWebhooks(in: configurations, of: kind)
-            return { api in
-                api.deadWebhooks += dead
-                // A name that several configurations use identifies none of them, and the remedy must not delete the wrong one.
-                api.webhookConfigurations.merge(names) { _, _ in "" }
-            }
-        }
-    }
-
-    private func deadWebhooks(in configurations: [JSONValue], of kind: String) async throws -> [Probes.Webhook] {
-        let webhooks = configurations.flatMap { configuration in
-            (configuration["webhooks"]?.elements ?? []).compactMap { webhook -> Probes.Webhook? in
-                guard webhook["failurePolicy"] != "Ignore", webhook["rules"]?.elements.isEmpty == false,
-                    let service = webhook["clientConfig"]?["service"]
-                else { return nil }
-                return Probes.Webhook(
-                    configuration: "\(kind)/\(configuration["metadata"]?["name"]?.text ?? "")", name: webhook["name"]?.text ?? "",
-                    namespace: service["namespace"]?.text ?? "", service: service["name"]?.text ?? "")
-            }
-        }
-        let services = Dictionary(grouping: webhooks) { "\($0.namespace)/\($0.service)" }.sorted { $0.key < $1.key }.compactMap(
-            \.value.first)
-        return try await services.concurrentMap { try await hasReadyEndpoint($0.service, in: $0.namespace) ? nil : $0 }.compactMap(\.self)
-    }
-
-    private func hasReadyEndpoint(_ service: String, in namespace: String) async throws -> Bool {
-        // The API accepts any text as a webhook's Service, but a Service can't have such a name.
-        guard [service, namespace].allSatisfy({ $0.wholeMatch(of: /[a-z0-9-]+/) != nil }) else { return false }
-        let slices = "endpointslices?labelSelector=kubernetes.io/service-name%3D\(service)"
-        var list = try await access.get(path: "/apis/discovery.k8s.io/v1/namespaces/\(namespace)/\(slices)")
-        // Kubernetes 1.20 has only the beta version.
-        if list == nil { list = try await access.get(path: "/apis/discovery.k8s.io/v1beta1/namespaces/\(namespace)/\(slices)") }
-        let endpoints = (list?["items"]?.elements ?? []).flatMap { $0["endpoints"]?.elements ?? [] }
-        if endpoints.contains(where: { $0["conditions"]?["ready"] != false }) { return true }
-        return try await access.get(path: "/api/v1/namespaces/\(namespace)/services/\(service)")?["spec"]?["type"] == "ExternalName"
     }
 
     private func awaitedClaims(of pods: [PodObservation]) -> Set<String> {

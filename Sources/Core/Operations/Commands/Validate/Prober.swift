@@ -36,10 +36,20 @@ struct Prober: Sendable {
             api: {
                 try await api.everything(
                     kubelets: networked.sorted(), nodes: observation.cluster.nodes, pods: pods, version: version,
-                    includesRoles: state.desired.spec.lists(addon: AddonSpec.podIdentityWebhook))
+                    includesRoles: state.desired.spec.lists(addon: AddonSpec.podIdentityWebhook),
+                    errors: { try await errors(of: state, seen: observation) })
             })
         probes.apiURLFailure = try await RunContext.waiting { try await apiURLFailure(of: state, witnesses: networked) }
         return probes
+    }
+
+    /// Reads every API server that is ready, because each counts only the requests that it has served.
+    private func errors(of state: ClusterState, seen: Observation) async throws -> APIErrors {
+        let servers = state.machines.controlPlane.filter {
+            seen.cluster.controlPlane[$0.name]?.status == .ready && seen.hosts[$0.name]?.facts != nil
+        }
+        let metrics = try await servers.concurrentMap { try await clients.metrics(APIErrors.metrics, of: $0, state: state) }
+        return APIErrors(metrics: metrics.joined(separator: "\n"))
     }
 
     /// Runs the tests of one machine, with the control plane as its peers. Their number doesn't depend on the size of the cluster.

@@ -2,8 +2,32 @@ public import ClusterModel
 
 public import struct Foundation.Date
 
-/// Finds the nodes that keep failing to start pods, from kubelet's events. A pod that fails because of its own spec doesn't count.
+/// Finds the nodes that keep failing to start pods. An error's text doesn't say whether the node or the pod is at fault, so this compares
+/// the pods that fail with each other, and with those that run.
 public enum PodStarts {
+    enum Stage { case mount, sandbox, container }
+
+    struct Failure {
+        var node: String
+        var pod: PodObservation
+        var stage: Stage
+        var message: String
+    }
+
+    /// Pods that were made from one template, or a single pod without a controller.
+    private struct Owner: Hashable {
+        var namespace: String
+        var name: String
+        var revision: String?
+
+        init(_ pod: PodObservation) {
+            namespace = pod.namespace
+            name = pod.controller.map { "\($0.kind)/\($0.name)" } ?? pod.name
+            // An operator may give each of its pods another spec.
+            revision = pod.controller?.isBuiltIn == true ? pod.labels["controller-revision-hash"] : pod.name
+        }
+    }
+
     private static let sandboxFailed = "FailedCreatePodSandBox"
     private static let mountFailed = "FailedMount"
     /// Kubelet pulls a pod's images only after it has mounted its volumes and created its sandbox.
@@ -13,66 +37,87 @@ public enum PodStarts {
     /// The seconds for which a pod must have failed. Single failures are normal while a node or the API starts.
     private static let minimumDuration = 45.0
 
-    /// Parts of the sandbox errors that a pod's own spec causes: its runtime class, sysctls, limits, profiles, name or extra networks.
-    private static let ownSandboxErrors = [
-        "no runtime for", "runtimeclass", "sysctl", "/proc/sys/", "oom-killed", "memory limit", "memory.max", "memory.limit_in_bytes",
-        "cpu.max", "cpu.cfs_quota", "final child's pid", "init-p", "seccomp", "apparmor", "selinux", "user namespace", "fqdn",
-        "sethostname", "network-attachment-definition", "bandwidth", "hostport",
-    ]
-
-    struct Failure {
-        var node: String
-        var pod: PodObservation
-        var isMount: Bool
-        var message: String
-    }
-
     public static func isAnySlow(among pods: [PodObservation], now: Date) -> Bool {
-        pods.contains { $0.isWaitingForSandbox && now.timeIntervalSince1970 - Double($0.traits?.created ?? 0) >= minimumDuration }
+        pods.contains { $0.isWaitingForSandbox && now.timeIntervalSince1970 - Double($0.created) >= minimumDuration }
     }
 
     /// Returns one failure for each such node.
-    static func failures(of pods: [PodObservation], events: [JSONValue]) -> [Failure] {
+    /// - Parameter now: The control plane's time, as a Unix time.
+    static func failures(of pods: [PodObservation], events: [JSONValue], now: Int?) -> [Failure] {
+        let all = sandboxFailures(of: pods, events: events) + containerFailures(of: pods, now: now)
+        guard !all.isEmpty else { return [] }
+        var working: [Owner: Set<String>] = [:]
+        for pod in pods where pod.isServing { working[Owner(pod), default: []].insert(pod.node ?? "") }
+        return Dictionary(grouping: all, by: \.node).sorted { $0.key < $1.key }.compactMap { node, failures in
+            let alike = Dictionary(grouping: failures, by: \.gist).sorted { $0.key < $1.key }.map(\.value)
+            return failures.first { working[Owner($0.pod)]?.contains { $0 != node } == true }
+                ?? alike.first(where: haveNothingInCommon)?.first
+        }
+    }
+
+    /// Returns whether only their node can explain why these pods fail with the same error.
+    private static func haveNothingInCommon(_ failures: [Failure]) -> Bool {
+        let pods = failures.map(\.pod).uniqued(by: Owner.init)
+        let isOneTeam = Set(pods.map(\.namespace)).count == 1
+        guard failures.first?.stage != .container else { return !isOneTeam && Set(pods.map(\.details?.uncreatedImage)).count > 1 }
+        let settings = pods.map { $0.details?.sandboxSettings ?? [:] }
+        // One user may repeat a mistake with other values.
+        return !(settings.first ?? [:]).contains { name, value in settings.allSatisfy { isOneTeam ? $0[name] != nil : $0[name] == value } }
+    }
+
+    private static func containerFailures(of pods: [PodObservation], now: Int?) -> [Failure] {
+        guard let now else { return [] }
+        return pods.compactMap { pod in
+            guard pod.details?.uncreatedImage != nil, let node = pod.node, !pod.isEnding, Double(now - pod.created) >= minimumDuration
+            else { return nil }
+            return Failure(node: node, pod: pod, stage: .container, message: withoutIDs(pod.waiting ?? ""))
+        }
+    }
+
+    private static func sandboxFailures(of pods: [PodObservation], events: [JSONValue]) -> [Failure] {
+        guard !events.isEmpty else { return [] }
         let histories = Dictionary(grouping: events) { $0["involvedObject"]?["uid"]?.text ?? "" }
         let started = pods.filter { $0.podIP != nil && $0.details?.usesHostNetwork != true }
-        let lastSuccess = Dictionary(started.map { ($0.node ?? "", Double($0.traits?.created ?? 0)) }, uniquingKeysWith: max)
-        var failures: [String: Failure] = [:]
-        for pod in pods where pod.isWaitingForSandbox {
-            guard let node = pod.node, failures[node] == nil, let history = histories[pod.uid] else { continue }
+        let lastSuccess = Dictionary(started.map { ($0.node ?? "", Double($0.created)) }, uniquingKeysWith: max)
+        return pods.filter(\.isWaitingForSandbox).compactMap { pod in
+            guard let node = pod.node, let history = histories[pod.uid] else { return nil }
             // Kubelet's summary of all unmounted volumes has no cause.
             let errors = history.filter { !message(of: $0).hasPrefix("Unable to attach or mount volumes") }
-            guard errors.allSatisfy(isNodeError),
-                let since = errors.compactMap({ time($0["firstTimestamp"]) }).min(),
+            guard errors.allSatisfy(isOfSandbox), let since = errors.compactMap({ time($0["firstTimestamp"]) }).min(),
                 let last = errors.max(by: { time($0["lastTimestamp"]) ?? 0 < time($1["lastTimestamp"]) ?? 0 }),
                 (time(last["lastTimestamp"]) ?? 0) - since >= minimumDuration,
                 // A node that has started a newer pod works.
                 lastSuccess[node] ?? 0 <= since
-            else { continue }
-            failures[node] = Failure(node: node, pod: pod, isMount: last["reason"]?.text == mountFailed, message: message(of: last))
+            else { return nil }
+            return Failure(node: node, pod: pod, stage: last["reason"]?.text == mountFailed ? .mount : .sandbox, message: message(of: last))
         }
-        return failures.values.sorted { $0.node < $1.node }
     }
 
-    private static func isNodeError(_ event: JSONValue) -> Bool {
-        let text = message(of: event).lowercased()
-        switch event["reason"]?.text {
-        case sandboxFailed?: return !ownSandboxErrors.contains { text.contains($0) }
-        case mountFailed?:
-            // Users define all other volumes, but Kubernetes adds the one with the service account's token.
-            let isToken = text.contains("volume \"kube-api-access-") || text.contains("volume \"default-token-")
-            return isToken && !text.contains("not found")
-        default: return false
-        }
+    /// Returns whether the event is about the sandbox, or the token's volume that Kubernetes adds. Users define all other volumes.
+    private static func isOfSandbox(_ event: JSONValue) -> Bool {
+        guard event["reason"]?.text == mountFailed else { return event["reason"]?.text == sandboxFailed }
+        let text = message(of: event)
+        // A service account that was deleted has no token.
+        return text.contains(/volume "(kube-api-access|default-token)-/) && !text.contains("not found")
     }
 
     private static func message(of event: JSONValue) -> String {
-        (event["message"]?.text ?? "").replacing("(combined from similar events): ", with: "")
-            // Each attempt has another sandbox ID, which would make every report differ from the last.
-            .replacing(/\s"[0-9a-f]{64}"/, with: "")
+        withoutIDs((event["message"]?.text ?? "").replacing("(combined from similar events): ", with: ""))
     }
+
+    /// Each attempt has other IDs, which would make every report differ from the last.
+    private static func withoutIDs(_ message: String) -> String { message.replacing(/\s"[0-9a-f]{64}"/, with: "") }
 
     private static func time(_ value: JSONValue?) -> Double? {
         value?.text.flatMap { try? Date($0, strategy: .iso8601) }?.timeIntervalSince1970
+    }
+}
+
+extension PodStarts.Failure {
+    /// The error without the names, paths and numbers that differ from pod to pod.
+    fileprivate var gist: String {
+        message.split(separator: " ").filter { word in !word.contains { $0.isNumber || "/-_".contains($0) } && word != "\"\(pod.name)\"" }
+            .joined(separator: " ")
     }
 }
 
@@ -81,4 +126,8 @@ extension PodObservation {
     fileprivate var isWaitingForSandbox: Bool {
         node != nil && phase == "Pending" && !isEnding && waiting == nil && podIP == nil
     }
+}
+
+extension PodObservation.Controller {
+    fileprivate var isBuiltIn: Bool { ["v1", "apps/v1", "batch/v1"].contains(apiVersion) }
 }

@@ -25,6 +25,7 @@ public enum ProbePlan {
             $0.isReady && !$0.isEnding && $0.details?.usesHostNetwork != true && networked.contains($0.node ?? "")
         }
         let targets = Dictionary(grouping: ready.filter { !protectedNamespaces.contains($0.namespace) }) { $0.node ?? "" }
+        let forwarded = Dictionary(grouping: ready.filter { $0.details?.forwardedPorts != nil }) { $0.node ?? "" }
         let hasDNS = pods == nil || ready.contains(where: \.isDNS)
         // A policy may admit only real pods to DNS. A roll reads neither pods nor policies.
         let mayPoseAsPod = pods != nil && !protectedNamespaces.contains(Validation.systemNamespace)
@@ -52,6 +53,8 @@ public enum ProbePlan {
             if mayPoseAsPod, spec.runsWorkloads(on: machine.role) { probe.podPrefix = machine.podCIDR.prefix }
             probe.apiServers = apiServers
             probe.mtu = spec.cloud.settings.podMTU
+            probe.countsLosses = pods != nil
+            probe.hostPorts = hostPorts(of: forwarded[machine.name] ?? [], on: machine)
             let first = positions[machine.name].map { $0 + 1 } ?? 0
             probe.peers = (0..<min(peerCount, workers.count)).map { workers[(first + $0) % workers.count] }.compactMap { peer in
                 guard peer.name != machine.name, let bridge = peer.podCIDR.address(at: 1) else { return nil }
@@ -67,6 +70,14 @@ public enum ProbePlan {
             probes[node]?.outsideDNS = server
         }
         return probes
+    }
+
+    /// Returns one port of each pod, because a pod's ports are lost together and its program may log each connection.
+    private static func hostPorts(of pods: [PodObservation], on machine: MachineEntry) -> [MachineProbe.HostPort] {
+        pods.prefix(16).compactMap { pod in
+            guard let port = pod.details?.forwardedPorts?.first, let address = pod.address, let host = machine.address else { return nil }
+            return MachineProbe.HostPort(port, of: address, on: host)
+        }
     }
 }
 

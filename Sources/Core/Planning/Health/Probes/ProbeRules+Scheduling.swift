@@ -34,17 +34,6 @@ extension ProbeRules {
             ?? "\(readLog(of: NodeService.scheduler.rawValue, on: machine)); then \(restart(.scheduler, on: machine))"
         return (.controllers, Problem(cluster, cause, remedy).marked(.scheduling))
     }
-
-    /// Returns the remedy for an error of the API that names a webhook which it can't call.
-    func webhookRemedy(for error: String) -> Advice {
-        guard let name = error.firstMatch(of: /webhook "([^"]+)"/), let configuration = probes.api?.webhookConfigurations[String(name.1)],
-            !configuration.isEmpty
-        else {
-            return "find the webhook, then repair or uninstall it: "
-                + "\(state.kubectl) get validatingwebhookconfigurations,mutatingwebhookconfigurations"
-        }
-        return "repair the webhook's server; if it was uninstalled: \(command: "\(state.kubectl) delete \(configuration)")"
-    }
 }
 
 extension PodObservation {

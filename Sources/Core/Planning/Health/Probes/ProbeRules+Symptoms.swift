@@ -9,7 +9,8 @@ extension ProbeRules {
         let controllers = Set(report.conditions.filter { $0.name == .controllers }.flatMap(\.problems).map(\.address))
         let podStarts = podStarts.map { $0.marked(.podStarts) }
         var symptoms: [Condition.Name: [Problem]] = [
-            .services: restartLoops.filter { !controllers.contains($0.address) }, .api: apiAddress, .nodes: podStarts,
+            .services: restartLoops.filter { !controllers.contains($0.address) }, .api: apiAddress + damagedObjects, .nodes: podStarts,
+            .traffic: sharedAddresses + closedHostPorts,
         ]
         if let (condition, problem) = schedulingOutage, !blamesScheduler(report) { symptoms[condition] = [problem] }
         for index in report.conditions.indices {
@@ -43,23 +44,6 @@ extension ProbeRules {
     private var restartLoops: [Problem] {
         results.flatMap { machine, result in
             result.restarting.sorted { $0.key < $1.key }.map { restartLoop(of: $0.key, on: machine, count: $0.value) }
-        }
-    }
-
-    private var podStarts: [Problem] {
-        PodStarts.failures(of: pods, events: probes.api?.startEvents ?? []).map { failure in
-            // Any other error arose in kubelet, before it called the runtime.
-            let unit = !failure.isMount && failure.message.contains("rpc error") ? NodeService.containerd : .kubelet
-            let plugin = failure.message.firstMatch(of: /plugin type="([^"]+)"/).map { String($0.1) }
-            let isForeign = state.desired.spec.network.connectsPods && !["bridge", "portmap", "loopback"].contains(plugin ?? "bridge")
-            return Problem(
-                Address(.node, failure.node),
-                "it keeps failing to \(failure.isMount ? "mount the volumes" : "create the sandboxes") of pods, "
-                    + "such as \(failure.pod.title): \(failure.message)",
-                isForeign
-                    ? "that plugin isn't Slipway's, so delete its file if it is left over from another pod network: "
-                        + ssh(failure.node, "ls /etc/cni/net.d")
-                    : "read \(unit.rawValue)'s log: \(ssh(failure.node, "journalctl -u \(unit.rawValue) -n 50"))")
         }
     }
 

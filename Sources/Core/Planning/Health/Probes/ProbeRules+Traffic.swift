@@ -55,6 +55,9 @@ extension ProbeRules {
                 report(
                     target, "full-size packets from \(first.source) don't reach its pods",
                     "compare the MTUs of its links with the network's: \(ssh(target, "ip link"))")
+            } else if first.reach == .lossy {
+                report(
+                    target, "many packets from \(first.source) to its pods are lost", remedy(for: .lossy, on: target, peer: first.source))
             } else {
                 report(
                     target, "no other node reaches its pods\(first.reach == .noTCP ? " over TCP" : "") (tried from \(first.source))",
@@ -63,8 +66,9 @@ extension ProbeRules {
         }
         for ping in pings where ping.reach != .ok && !faulty.contains(ping.target) {
             let subject = ping.reach == .largePackets ? "full-size packets from its pods" : "its pods"
+            let failure = "\(subject) can't reach the pods of \(ping.target)\(ping.reach == .noTCP ? " over TCP" : "")"
             report(
-                ping.source, "\(subject) can't reach the pods of \(ping.target)\(ping.reach == .noTCP ? " over TCP" : "")",
+                ping.source, ping.reach == .lossy ? "many packets between its pods and those of \(ping.target) are lost" : failure,
                 remedy(for: ping.reach, on: ping.source, peer: ping.target))
         }
         let hasPodNetwork = problems.isEmpty
@@ -97,6 +101,11 @@ extension ProbeRules {
                 Address(.node, machine), "\(daemon.rawValue) runs, but doesn't respond, so no pod can start or stop on it",
                 restart(daemon, on: machine))
         }
+        for (machine, result) in results where !result.resolvesLocalhost {
+            problems.add(
+                Address(.node, machine), "it can't resolve localhost, so kubectl port-forward hangs",
+                "add the name: \(ssh(machine, script: "echo 127.0.0.1 localhost >>/etc/hosts"))")
+        }
         let kubeletFailures = (probes.api?.kubeletFailures ?? [:]).filter { probes.machines[$0.key]?.result.hung.isEmpty != false }
         return problems + kubeletFailures.sorted { $0.key < $1.key }.map { unreachableKubelet(on: $0.key, cause: $0.value) }
     }
@@ -107,6 +116,9 @@ extension ProbeRules {
         switch reach {
         case .largePackets: return "compare the MTUs of its links with the network's: \(ssh(machine, "ip link"))"
         case .noTCP: return "pings arrive, so allow TCP between pods too; \(firewallAdvice(on: ends))"
+        case .lossy:
+            let counters: Advice = "look for errors and drops on its links: \(ssh(machine, "ip -statistics link"))"
+            return droppedPackets(on: ends).map { "\($0); if none is for pods, \(counters)" } ?? counters
         case .unreachable:
             // Both hosts are up, but not even the tunnel's other end responds.
             guard let port = cloud.hosts?.tunnel.port else { break }

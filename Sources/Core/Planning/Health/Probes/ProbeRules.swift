@@ -125,55 +125,6 @@ public struct ProbeRules: Sendable {
             restart(service, on: machine))
     }
 
-    // MARK: Extensions
-
-    private func extensions() -> [Problem] {
-        guard let api = probes.api else { return [] }
-        var problems = api.deadWebhooks.map { webhook in
-            Problem(
-                Address(.cluster, state.name),
-                "the webhook \(webhook.name) refuses all requests: its Service \(webhook.namespace)/\(webhook.service) has no ready pod",
-                "check its pods: \(command: "\(state.kubectl) get pods --namespace \(webhook.namespace)"); "
-                    + "if it was uninstalled: \(command: "\(state.kubectl) delete \(webhook.configuration)")"
-            ).marked(.backend("\(webhook.namespace)/\(webhook.service)"))
-        }
-        if let outage = admissionOutage, !namesDeadWebhook(api.podRefusal) { problems.append(outage) }
-        for service in api.apiServices {
-            let available = service["status"]?["conditions"]?.elements.first { $0["type"] == "Available" }
-            guard let available, available["status"] != "True", let name = service["metadata"]?["name"]?.text else { continue }
-            let namespace = service["spec"]?["service"]?["namespace"]?.text ?? Validation.systemNamespace
-            problems.append(
-                Problem(
-                    Address(.cluster, state.name),
-                    "the aggregated API \(name) is unavailable, so no namespace can be deleted: \(available["message"]?.text ?? "")",
-                    "check its pods: \(command: "\(state.kubectl) get pods --namespace \(namespace)"); "
-                        + "if it was uninstalled: \(command: "\(state.kubectl) delete apiservice \(name)")"
-                ).marked(.backend(name)))
-        }
-        return problems
-    }
-
-    /// Returns whether an error of the API is about a webhook that has a problem of its own.
-    func namesDeadWebhook(_ error: String?) -> Bool {
-        probes.api?.deadWebhooks.contains { error?.contains("\"\($0.name)\"") == true } == true
-    }
-
-    private var admissionOutage: Problem? {
-        guard let refusal = probes.api?.podRefusal, Self.isOutage(refusal) else { return nil }
-        return Problem(Address(.cluster, state.name), "no pod can be created: \(refusal)", webhookRemedy(for: refusal))
-    }
-
-    /// A quota or a policy may refuse the test pod on purpose. A webhook that can't be called refuses every pod.
-    public static func isOutage(_ refusal: String) -> Bool {
-        ["failed calling webhook", "timed out", "Timeout: request did not complete"].contains { refusal.contains($0) }
-    }
-
-    /// Returns the kinds of object, as kubectl names them, among which to look for the policy that refused a request.
-    static func policyKinds(behind refusal: String) -> String {
-        refusal.contains("ValidatingAdmissionPolicy")
-            ? "validatingadmissionpolicies,validatingadmissionpolicybindings" : "validatingwebhookconfigurations"
-    }
-
     // MARK: Capacity
 
     /// Etcd preallocates its log in files of 64 MB, and stops if it can't.

@@ -18,18 +18,18 @@ public struct Probes: Sendable {
         }
     }
 
-    public struct Webhook: Sendable {
-        /// The webhook configuration's kubectl name, such as `validatingwebhookconfiguration/policy`.
-        public var configuration: String
+    /// A resource whose objects the API fails to list.
+    public struct UnreadableResource: Sendable {
+        /// `PLURAL` or `PLURAL.GROUP`.
         public var name: String
-        public var namespace: String
-        public var service: String
+        public var error: String
+        /// Whether the list needs the conversion webhook of the resource's CRD.
+        public var needsConversion: Bool
 
-        public init(configuration: String, name: String, namespace: String, service: String) {
-            self.configuration = configuration
+        public init(_ name: String, error: String, needsConversion: Bool) {
             self.name = name
-            self.namespace = namespace
-            self.service = service
+            self.error = error
+            self.needsConversion = needsConversion
         }
     }
 
@@ -41,10 +41,14 @@ public struct Probes: Sendable {
         public var startEvents: [JSONValue] = []
         /// Why the API refused to create a pod in a dry run.
         public var podRefusal: String?
-        /// The webhooks with `failurePolicy: Fail` whose Service has no ready endpoint.
-        public var deadWebhooks: [Webhook] = []
-        /// The kubectl name of each webhook's configuration, by the webhook's name. It is empty if the name is ambiguous.
-        public var webhookConfigurations: [String: String] = [:]
+        public var webhooks: [AdmissionWebhook] = []
+        /// The webhooks that fail closed, and whose Service has no ready endpoint. It has one for each Service.
+        public var deadWebhooks: [AdmissionWebhook] = []
+        /// The API's error for each other webhook that it couldn't call in a dry run, by the webhook's name.
+        public var webhookFailures: [String: String] = [:]
+        /// The webhooks that the API has only ever failed to call, and that no dry run reaches.
+        public var untestedWebhooks: [AdmissionWebhook] = []
+        public var unreadableResources: [UnreadableResource] = []
         /// The UIDs of the pods that wait for nothing but the default scheduler. They are read only while a pod `isStalled`.
         public var queuedPods: Set<String> = []
         /// The APIService objects of aggregated APIs.

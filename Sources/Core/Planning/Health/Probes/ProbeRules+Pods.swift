@@ -1,0 +1,78 @@
+import Bootstrap
+import ClusterModel
+
+/// The faults of nodes that only their users' pods show.
+extension ProbeRules {
+    var podStarts: [Problem] {
+        let now = state.machines.controlPlane.compactMap { probes.machines[$0.name]?.result.time }.min()
+        return PodStarts.failures(of: pods, events: probes.api?.startEvents ?? [], now: now).map { failure in
+            let work =
+                switch failure.stage {
+                case .mount: "mount the volumes"
+                case .sandbox: "create the sandboxes"
+                case .container: "create the containers"
+                }
+            return Problem(
+                Address(.node, failure.node), "it keeps failing to \(work) of pods, such as \(failure.pod.title): \(failure.message)",
+                remedy(for: failure))
+        }
+    }
+
+    private func remedy(for failure: PodStarts.Failure) -> Advice {
+        func log(of unit: NodeService) -> Advice {
+            "read \(unit.rawValue)'s log: \(ssh(failure.node, "journalctl -u \(unit.rawValue) -n 50"))"
+        }
+        if let image = failure.pod.details?.uncreatedImage {
+            let removal: ShellCommand = "ctr --namespace k8s.io images rm --sync \(Self.fullName(of: image))"
+            return "if its copy of the image is damaged, remove that: \(ssh(failure.node, removal)); "
+                + "then restore loaded images: \(slipway: "update cluster \(state.name) --yes"); otherwise \(log(of: .containerd))"
+        }
+        let plugin = failure.message.firstMatch(of: /plugin type="([^"]+)"/).map { String($0.1) }
+        if state.desired.spec.network.connectsPods, !["bridge", "portmap", "loopback"].contains(plugin ?? "bridge") {
+            return "that plugin isn't Slipway's, so delete its file if it is left over from another pod network: "
+                + ssh(failure.node, "ls /etc/cni/net.d")
+        }
+        // Any other error arose in kubelet, before it called the runtime.
+        return log(of: failure.stage == .sandbox && failure.message.contains("rpc error") ? .containerd : .kubelet)
+    }
+
+    /// Returns the name under which containerd stores an image.
+    private static func fullName(of image: String) -> String {
+        let parts = image.split(separator: "/")
+        let hasRegistry = parts.count > 1 && (parts[0] == "localhost" || parts[0].contains { ".:".contains($0) })
+        let prefix = hasRegistry ? "" : parts.count > 1 ? "docker.io/" : "docker.io/library/"
+        return prefix + image + (parts.last?.contains(":") == true ? "" : ":latest")
+    }
+
+    /// One problem for each node on which ready pods have the same address. Other pods may still show an address that they have lost.
+    var sharedAddresses: [Problem] {
+        let ready = Set(nodes.filter(\.isReady).map(\.name))
+        var first: [String: Int] = [:]
+        var problems: [String: Problem] = [:]
+        for (index, pod) in pods.enumerated() where pod.isServing && pod.details?.usesHostNetwork != true {
+            guard let address = pod.podIP, let node = pod.node, ready.contains(node) else { continue }
+            guard let other = first.updateValue(index, forKey: address).map({ pods[$0] }), problems[node] == nil else { continue }
+            problems[node] = Problem(
+                Address(.node, node),
+                "the pods \(other.title) and \(pod.title) both have the address \(address), so each gets the other's requests",
+                "it has lost track of its pods' addresses, so give all of them new ones: "
+                    + "\(command: "\(state.kubectl) drain \(node) --ignore-daemonsets"); then: \(command: "\(state.kubectl) uncordon \(node)"); "
+                    + "and restart the pods of DaemonSets")
+        }
+        return problems.sorted { $0.key < $1.key }.map(\.value)
+    }
+
+    var closedHostPorts: [Problem] {
+        let closed = Dictionary(uniqueKeysWithValues: results.map { ($0.machine, $0.result.closedHostPorts) }).filter { !$0.value.isEmpty }
+        guard !closed.isEmpty else { return [] }
+        return pods.compactMap { pod in
+            guard pod.isServing, let node = pod.node,
+                let port = pod.details?.forwardedPorts?.first(where: { closed[node]?.contains($0.hostPort) == true })
+            else { return nil }
+            return Problem(
+                Address(.node, node), "its port \(port.hostPort) doesn't lead to the pod \(pod.title), although the pod listens",
+                "the rules of host ports are written only when a pod starts, so restart it: "
+                    + "\(command: "\(state.kubectl) delete pod --namespace \(pod.namespace) \(pod.name)")")
+        }
+    }
+}
