@@ -22,6 +22,11 @@ struct RigTests {
         try await run(TestDepth.isLong ? ["--lanes", "2", "stories"] + (1...300).map(String.init) : ["--speed", "4"] + Self.dailyStories)
     }
 
+    @Test("a rehearsal never says that a cluster survives a loss that takes an application down", .tier(.long))
+    func lossesMatchTheirRehearsals() async throws {
+        try await run(["--lanes", "3"] + (1...100).map { "loss-\($0)" })
+    }
+
     @Test("charts give the same objects as with Helm alone, and lose no data")
     func helmChartIsInstalledAsByHelm() async throws {
         try await run(["--speed", "4"] + Self.chartStories)

@@ -29,10 +29,10 @@ class Run:
 
 
 class Cluster:
-    def __init__(self, program: Path, mirror: Path, speed: int) -> None:
+    def __init__(self, program: Path, mirror: Path, speed: int, evicts: bool = False) -> None:
         self.program = program
         self.speed = speed
-        self.control_plane = ControlPlane(mirror, collects_garbage=True)
+        self.control_plane = ControlPlane(mirror, collects_garbage=True, evicts=evicts)
         self.api = self.control_plane.api
         self.home = self.control_plane.folder / "home"
         self.operator = Operator(self.api)
@@ -66,7 +66,7 @@ class Cluster:
         for path in paths:
             self.api.send("DELETE", path, {"gracePeriodSeconds": 0, "propagationPolicy": "Background"})
 
-    def create(self, has_objects: bool = False, **pools: tuple[int, str]) -> None:
+    def create(self, has_objects: bool = False, zones: list[str] | None = None, **pools: tuple[int, str]) -> None:
         """Replaces the cluster with an empty one. Each pool has a count and a size. With `has_objects`, add-ons use the real API too."""
         with self.lock:
             self.monitor.begin([])
@@ -86,7 +86,9 @@ class Cluster:
             "apiVersion": "slipway.dev/v1alpha1", "kind": "Cluster", "metadata": {"name": "rig"},
             "spec": {
                 "cloud": {"provider": "simulated"}, "assets": {"source": "/mirror"}, "addons": [],
-                "pools": [{"name": name, "count": count, "instanceType": f"local.{size}"} for name, (count, size) in pools.items()]}}))
+                "pools": [
+                    {"name": name, "count": count, "instanceType": f"local.{size}", **({"zones": zones} if zones else {})}
+                    for name, (count, size) in pools.items()]}}))
         self.require("create", "-f", "spec.yaml", "--yes")
         self.transcript = [f"pools: {pools}"]
 

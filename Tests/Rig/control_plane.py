@@ -29,8 +29,10 @@ def end_with_parent() -> None:
 
 
 class ControlPlane:
-    def __init__(self, mirror: Path, has_controllers: bool = True, collects_garbage: bool = False) -> None:
-        self.controllers = CONTROLLERS + (",garbagecollector" if collects_garbage else "")
+    def __init__(self, mirror: Path, has_controllers: bool = True, collects_garbage: bool = False, evicts: bool = False) -> None:
+        """With `evicts`, the pods of a node that stops responding are evicted without the usual pauses."""
+        controllers = CONTROLLERS + ",garbagecollector" * collects_garbage + ",taint-eviction-controller" * evicts
+        self.controller_flags = [f"--controllers={controllers}"] + ["--node-monitor-period=300ms", "--node-eviction-rate=100"] * evicts
         self.folder = Path(tempfile.mkdtemp(prefix="slipway-rig-"))
         # Its input closes when this process ends.
         self.janitor = subprocess.Popen(
@@ -60,7 +62,7 @@ class ControlPlane:
             "--bind-address=127.0.0.1", "--advertise-address=127.0.0.1", "--endpoint-reconciler-type=none", "--anonymous-auth=false",
             "--tls-cert-file=certificate", "--tls-private-key-file=key", "--client-ca-file=certificate",
             "--service-account-issuer=rig", "--service-account-key-file=certificate", "--service-account-signing-key-file=key",
-            "--service-cluster-ip-range=10.96.0.0/24", "--disable-admission-plugins=ServiceAccount,StorageObjectInUseProtection",
+            "--service-cluster-ip-range=127.96.0.0/24", "--disable-admission-plugins=ServiceAccount,StorageObjectInUseProtection",
             "--enable-priority-and-fairness=false")
         wait_until("the API server responds", self.responds)
 
@@ -87,7 +89,7 @@ class ControlPlane:
         # With such a grace period, the nodes need no heartbeats.
         self.start(
             programs / "kube-controller-manager", "--kubeconfig=kubeconfig", "--secure-port=0", "--leader-elect=false",
-            f"--controllers={self.controllers}", "--node-monitor-grace-period=24h", "--kube-api-qps=200", "--kube-api-burst=200")
+            *self.controller_flags, "--node-monitor-grace-period=24h", "--kube-api-qps=200", "--kube-api-burst=200")
 
     def responds(self) -> bool:
         for name, process in self.processes.items():

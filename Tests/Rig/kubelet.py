@@ -36,6 +36,8 @@ class Kubelets:
         self.reported: dict[str, tuple[str, bool]] = {}
         self.containers: dict[str, Container] = {}
         self.has_images = True
+        # The machines that have stopped responding, although the simulator still has them.
+        self.lost: set[str] = set()
         # The nodes on which Slipway has pulled an image.
         self.pulls: list[str] = []
 
@@ -100,7 +102,7 @@ class Kubelets:
                 {"name": "main", "imageID": IMAGE_ID, "ready": is_ready, "restartCount": restarts, "state": current, "lastState": last}]}
 
     def is_running(self, name: str) -> bool:
-        return name in self.machines and self.machines[name]["record"]["status"] == "running"
+        return name in self.machines and name not in self.lost and self.machines[name]["record"]["status"] == "running"
 
     def runs_kubelet(self, name: str) -> bool:
         return self.is_running(name) and self.machines[name]["services"].get("kubelet") == "active"
@@ -110,7 +112,7 @@ class Kubelets:
 
     def report_nodes(self) -> None:
         # File times are coarse, so a file that has just changed may change again without a new time.
-        if not self.world.exists() or self.world.stat().st_mtime_ns < self.modified - 20_000_000:
+        if not self.lost and (not self.world.exists() or self.world.stat().st_mtime_ns < self.modified - 20_000_000):
             return
         self.modified = time.time_ns()
         self.machines = self.read_machines()

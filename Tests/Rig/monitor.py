@@ -20,12 +20,15 @@ class Monitor:
         self.dips: dict[str, int] = {}
         # The highest number of pods that each application has had, apart from terminating ones.
         self.peaks: Counter[str | None] = Counter()
+        # The lowest count of ready pods of each application.
+        self.lowest: dict[str, int] = {}
         self.pods = Watch(api, "/api/v1/pods", self.record)
 
     def begin(self, apps: Iterable[App]) -> None:
         self.apps = []
         self.before = count_ready(self.pods.objects)
         self.dips = {}
+        self.lowest = {}
         self.peaks = Counter()
         self.apps = [app for app in apps if app.needed]
 
@@ -33,6 +36,7 @@ class Monitor:
         ready = count_ready(pods)
         self.peaks |= Counter(app_of(pod) for pod in pods if "deletionTimestamp" not in pod["metadata"])
         for app in self.apps:
+            self.lowest[app.name] = min(ready[app.name], self.lowest.get(app.name, ready[app.name]))
             if ready[app.name] < self.dips.get(app.name, min(app.needed, self.before[app.name])):
                 self.dips[app.name] = ready[app.name]
 

@@ -34,6 +34,7 @@ class App:
     beside: str | None = None
     has_budget: bool = False
     is_ordered: bool = True
+    allows_downtime: bool = False
     min_ready: int = 0
     # The fields of a budget other than the usual one.
     budget: Object = field(default_factory=dict)
@@ -71,7 +72,8 @@ class App:
             spec["affinity"]["podAffinity"] = {required: [term(self.beside)]}
         if self.is_spread:
             spec["topologySpreadConstraints"] = [{**term(self.name), "maxSkew": 1, "whenUnsatisfiable": "DoNotSchedule"}]
-        return {"metadata": {"labels": {"app": self.name}}, "spec": spec}
+        annotations = {"annotations": {"slipway.dev/allow-downtime": "true"}} if self.allows_downtime else {}
+        return {"metadata": {"labels": {"app": self.name}, **annotations}, "spec": spec}
 
     def objects(self) -> list[Object]:
         selector = {"matchLabels": {"app": self.name}}

@@ -23,11 +23,11 @@ import Testing
             let json = await shell.run("rehearse", "cluster", "demo", "--lose", "any", "-o", "json")
             let document = try JSONDecoder().decode(JSONValue.self, from: Data(json.output.utf8))
             #expect(json.code == 2 && document["kind"] == "LossForecast")
-            let keys: [String] = ["alreadyDown", "apiVersion", "cluster", "ignored", "kind", "scenarios", "survives", "target"]
+            let keys: [String] = ["alreadyDown", "apiVersion", "cluster", "ignored", "kind", "scenarios", "survives", "target", "verdict"]
             #expect(document.members.keys.sorted() == keys)
             let scenarios: [JSONValue] = document["scenarios"]?.elements ?? []
             #expect(scenarios.compactMap { $0["name"]?.text } == ["local-a", "demo-control-plane-a-1", Self.worker])
-            let fields: [String] = ["etcd", "findings", "keeper", "keepsAPIAddress", "kind", "machines", "name", "survives"]
+            let fields: [String] = ["etcd", "findings", "keeper", "keepsAPIAddress", "kind", "machines", "name", "survives", "verdict"]
             #expect(scenarios.first?.members.keys.sorted() == fields)
             #expect(shell.simulator.changes.all.isEmpty)
 

@@ -16,6 +16,7 @@ import Testing
         var presence = LossAnalysis.KeeperPresence.running
         var templateNodes: [Application: String] = [:]
         var jobs: [String: JobRetries] = [:]
+        var webhooks: [ServedWebhooks.Entry] = []
 
         init(workers: [String] = ["a1", "b1", "c1"], controlPlane: [String] = ["a", "b", "c"]) {
             state.desired.spec.controlPlane = ControlPlaneSpec(count: controlPlane.count, zones: controlPlane, instanceType: "local.small")
@@ -79,6 +80,7 @@ import Testing
             var analysis = LossAnalysis(state, seen: whole, keeper: keeper, presence: presence)
             analysis.templateNodes = templateNodes
             analysis.jobs = jobs
+            analysis.webhooks = ServedWebhooks(webhooks)
             return try analysis.forecast(losing: target)
         }
 
@@ -103,6 +105,52 @@ import Testing
         #expect(forecast.survives && forecast.scenarios.count == 9)
         #expect(forecast.scenarios.allSatisfy { $0.findings.isEmpty })
         #expect(throws: SlipwayError.self) { try scene.forecast("d") }
+    }
+
+    @Test func preemptionTakesAnotherApplicationDown() throws {
+        var scene = Scene(workers: ["a1", "b1"])
+        scene.deploy("api", on: ["a1", "b1"], memory: 400) { $0.priority = 1000 }
+        scene.deploy("shop", on: ["b1"], memory: 500)
+        let scenario = try scene.lose("a1")
+        #expect(scenario.verdict == .outage && scenario.summary?.contains("shop/shop is preempted by ReplicaSet shop/api") == true)
+        #expect(try scene.fate(of: "api-a1", losing: "a1") == "moves")
+        for index in scene.workload.pods.indices { scene.workload.pods[index].traits?.rules?.neverPreempts = true }
+        #expect(try scene.lose("a1").verdict == .survives)
+    }
+
+    @Test func choiceOfVictimMakesTheResultUnknown() throws {
+        var scene = Scene()
+        scene.deploy("api", on: ["a1", "b1", "c1"], memory: 400) { $0.priority = 1000 }
+        scene.deploy("shop", on: ["c1"], memory: 500)
+        scene.deploy("batch", on: ["b1"], kind: "Job", memory: 500)
+        let forecast = try scene.forecast("a1")
+        #expect(forecast.verdict == .unknown && !forecast.survives)
+        #expect(forecast.scenarios.first?.decisiveFindings.map(\.subject) == ["ReplicaSet shop/shop"])
+    }
+
+    @Test(arguments: [(0, false, LossForecast.Verdict.survives), (0, true, .unknown), (600, false, .outage)])
+    func budgetThatStaysBrokenIsAnOutage(memory: Int, needsGPU: Bool, verdict: LossForecast.Verdict) throws {
+        var scene = Scene()
+        scene.deploy("web", on: ["a1", "b1", "c1"], memory: memory) { $0.ignored = needsGPU ? ["requests for gpu"] : [] }
+        #expect(try scene.lose("a1").verdict == .survives)
+        scene.workload.budgets = [
+            .init(namespace: "shop", name: "web", selector: .init(matchLabels: ["app": "web"]), disruptionsAllowed: 0)
+        ]
+        #expect(try scene.lose("a1").verdict == verdict)
+    }
+
+    @Test func webhookThatCoversItsOwnPodNeverReturns() throws {
+        var scene = Scene()
+        scene.deploy("policy", on: ["a1"])
+        scene.deploy("web", on: ["a1", "b1"])
+        scene.workload.pods[0].traits?.allowsDowntime = true
+        scene.webhooks = [try .fixture("policy", in: "shop")]
+        #expect(try scene.fate(of: "web-a1", losing: "a1") == "waits: the webhook policy is down, and fails closed")
+        #expect(try scene.lose("a1").verdict == .outage && scene.lose("b1").verdict == .survives)
+        scene.webhooks = [try .fixture("policy", in: "shop", conditions: [["name": "some"]])]
+        #expect(try scene.lose("a1").verdict == .unknown)
+        scene.webhooks = [try .fixture("policy", in: "shop", sparing: ["shop"])]
+        #expect(try scene.lose("a1").verdict == .survives)
     }
 
     @Test func controllerDecidesWhetherAPodIsReplaced() throws {
@@ -132,7 +180,7 @@ import Testing
             scene.workload.budgets = [DisruptionBudget(namespace: "shop", name: "db", selector: selector, disruptionsAllowed: allowed)]
         }
         #expect(try scene.lose("b").survives)
-        let outages = try scene.lose("a").findings.filter(\.isOutage).map(\.sentence)
+        let outages = try scene.lose("a").findings.filter { $0.isOutage && $0.kind != .budget }.map(\.sentence)
         #expect(outages == (survives ? [] : ["StatefulSet shop/db keeps only 1 of its 3 members, and stays down"]))
         let remedy = try scene.lose("a").findings.first?.remedy.text ?? ""
         #expect(remedy.hasPrefix("spread its members evenly over at least three zones") == !survives)

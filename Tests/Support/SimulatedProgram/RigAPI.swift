@@ -39,7 +39,8 @@ struct RigAPI: ClusterAccess {
     func delete(_ object: JSONValue) async throws { try await server(of: object).delete(object) }
 
     func get(path: String) async throws -> JSONValue? {
-        guard ["/apis/apps/", "/apis/batch/", "/apis/\(Self.operatorGroup)"].contains(where: path.hasPrefix) else {
+        let ofTrials = ["/apis/apps/", "/apis/batch/", "/apis/admissionregistration.k8s.io/", "/apis/\(Self.operatorGroup)"]
+        guard ofTrials.contains(where: path.hasPrefix) || path.contains("/services/") else {
             let isOfMachines = ["/apis/coordination.k8s.io/", "/apis/storage.k8s.io/", "/apis/apiregistration.k8s.io/"].contains(
                 where: path.hasPrefix)
             let isOfObjects =

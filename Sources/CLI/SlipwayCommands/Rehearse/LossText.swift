@@ -20,10 +20,15 @@ struct LossText {
         var sections: [String] = single.map { details(of: $0) } ?? singlePoints
         if !forecast.alreadyDown.isEmpty { sections.append(entry("already down: \(TerminalText.listed(forecast.alreadyDown, atMost: 5))")) }
         sections.append("not considered:\n" + forecast.ignored.map { entry($0, lead: "  - ") }.joined())
-        let verdict = forecast.survives ? page.styled("survives", .green) : page.styled("has an outage", .red) + " after"
         let all = forecast.survives ? "any one zone or machine" : "a zone or machine above"
         let loss: String = single.map { "\($0.kind.rawValue) \($0.name)" } ?? all
-        sections.append("cluster \(forecast.cluster) \(verdict) the loss of \(loss)\n")
+        let verdict =
+            switch forecast.verdict {
+            case .survives: "cluster \(forecast.cluster) \(page.styled("survives", .green))"
+            case .outage: "cluster \(forecast.cluster) \(page.styled("has an outage", .red)) after"
+            case .unknown: "it is \(page.styled("unknown", .yellow)) whether cluster \(forecast.cluster) has an outage after"
+            }
+        sections.append("\(verdict) the loss of \(loss)\n")
         return sections.joined(separator: "\n")
     }
 
@@ -38,9 +43,9 @@ struct LossText {
         if let response = scenario.keeperIfGone { facts.append(("", "if the cloud reports the loss, it \(response.text)")) }
         if let response = scenario.autoscaler { facts.append(("autoscaler", response)) }
         var sections = [facts.map { entry($0.1, lead: $0.0 + String(repeating: " ", count: 12 - $0.0.count)) }.joined()]
-        for isOutage in [true, false] {
+        for label in ["outage", "possible outage", "warning"] {
             for kind in LossForecast.Finding.Kind.allCases {
-                let findings = scenario.findings.filter { $0.kind == kind && $0.isOutage == isOutage }
+                let findings = scenario.findings.filter { $0.kind == kind && $0.label == label }
                 guard !findings.isEmpty else { continue }
                 sections.append(findings.prefix(Self.limit).map { text(of: $0) }.joined() + Self.rest(of: findings.count))
             }
@@ -54,18 +59,20 @@ struct LossText {
         let tried = "tried \(counted(zones, "zone")) and \(counted(forecast.scenarios.count - zones, "machine"))"
         guard let worst = points.first else { return ["\(tried): no single point of failure\n"] }
         let entries = points.prefix(Self.limit).map { scenario -> String in
-            let outages = scenario.findings.filter(\.isOutage)
+            let outages = scenario.decisiveFindings
             return page.styled("\(scenario.kind.rawValue) \(scenario.name)", .bold) + "\n"
                 + outages.prefix(3).map { text(of: $0) }.joined() + Self.rest(of: outages.count, shown: 3)
         }
         let command: ShellCommand = "rehearse cluster \(forecast.cluster) --lose \(worst.name)"
         let hint = Console.current.invocation.complete("for details: \(slipway: command)").text
-        return ["\(tried): \(counted(points.count, "single point")) of failure, worst first\n"] + entries
+        let unknown = points.count { $0.verdict == .unknown }
+        let found = "\(counted(points.count - unknown, "single point")) of failure" + (unknown > 0 ? " and \(unknown) unknown" : "")
+        return ["\(tried): \(found), worst first\n"] + entries
             + [Self.rest(of: points.count) + entry(hint)]
     }
 
     private func text(of finding: LossForecast.Finding) -> String {
-        let label = finding.isOutage ? "outage: " : "warning: "
+        let label = "\(finding.label): "
         return page.styled(label, finding.isOutage ? .red : .yellow)
             + wrap(finding.sentence, width: page.textWidth, indent: 4, start: label.count) + "\n" + entry(finding.remedy.text, lead: "  ")
     }
@@ -93,6 +100,10 @@ struct LossText {
         }
         return parts.isEmpty ? "none" : parts.joined(separator: ", ")
     }
+}
+
+extension LossForecast.Finding {
+    fileprivate var label: String { isOutage ? "outage" : isUncertain ? "possible outage" : "warning" }
 }
 
 extension LossForecast: Advising {

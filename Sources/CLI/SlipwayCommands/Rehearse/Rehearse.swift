@@ -31,7 +31,8 @@ struct RehearseClusterCommand: AsyncParsableCommand {
               slipway rehearse cluster demo --delete
 
             With --lose, it predicts instead what the loss of a zone or machine would break in the real cluster, and how to prevent \
-            it. Exits with 2 if etcd would lose its quorum, the API its address, or an application its last ready pod.
+            it. Exits with 2 if etcd would lose its quorum, the API its address, or an application its last ready pod, \
+            and also if that is unknown.
 
               slipway rehearse cluster demo --lose local-a
               slipway rehearse cluster demo --lose any

@@ -43,6 +43,7 @@ public struct RehearseLoss: Sendable {
             var analysis = LossAnalysis(state, seen: seen, keeper: keeper, presence: Self.presence(of: status, at: asked))
 
             let access = try await clients.api.access(state)
+            analysis.webhooks = try await access.served(among: access.admissionWebhooks())
             let atRisk = try analysis.applicationsAtRisk(losing: target)
             let controllers = try await atRisk.concurrentMap { application -> JSONValue? in
                 guard let path = application.path else { return nil }

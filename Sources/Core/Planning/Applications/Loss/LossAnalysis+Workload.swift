@@ -24,7 +24,8 @@ extension LossAnalysis {
     /// The reason that a pod has no running replacement.
     enum Cause: Hashable {
         case noAPI, evictionsPaused, toleration, identity, operatorOwned, noController, namedNode, strandedVolume, attachedVolume
-        case backoffLimit, jobPolicy
+        case backoffLimit, jobPolicy, displaced
+        case webhook(String)
         case unschedulable(Rescheduler.Obstacle)
     }
 
@@ -34,6 +35,18 @@ extension LossAnalysis {
         var cause: Cause?
         /// The seconds from the loss to the eviction, at the latest.
         var seconds = 0
+        /// The pod that displaces this one from a node that isn't lost.
+        var preemptor: Int?
+    }
+
+    /// What Kubernetes does with the pods of the lost nodes, before the scheduler has its turn.
+    struct Evictions {
+        var fates: [Fate] = []
+        var requests: [Rescheduler.Request] = []
+        /// All pods that are evicted, whether or not they are replaced.
+        var pods: [Int] = []
+        /// The ignored rules that apply to each pod.
+        var doubts: [Int: [String]] = [:]
     }
 
     private static let unreachable = Taint(key: "node.kubernetes.io/unreachable", effect: .noExecute)
@@ -42,13 +55,11 @@ extension LossAnalysis {
     /// The controllers that create a replacement while the old pod is still terminating.
     private static let replacingKinds: Set = ["ReplicaSet", "ReplicationController", "Job"]
 
-    mutating func fates(in loss: Loss, hasAPI: Bool) -> [Fate] {
+    func evictions(in loss: Loss, hasAPI: Bool) -> Evictions {
         let delays = taintDelays(loss)
         let jobCauses = jobCauses(in: loss, delays: delays)
         var stranded: [Int: Bool] = [:]
-        var fates: [Fate] = []
-        var requests: [Rescheduler.Request] = []
-        var evicted: [Int] = []
+        var result = Evictions()
         for node in loss.nodes.sorted() {
             let delay = delays[zone(of: node)]
             for number in podsByNode[node] {
@@ -57,7 +68,7 @@ extension LossAnalysis {
                 let reaches = volumes.groups.groups(of: pod)
                 for reach in reaches where stranded[reach] == nil { stranded[reach] = volumes.reaches[reach].isSubset(of: loss.nodes) }
                 let isStranded = reaches.contains { stranded[$0] == true }
-                if delay != nil, toleration != nil { evicted.append(number) }
+                if delay != nil, toleration != nil { result.pods.append(number) }
                 var fate = Fate(pod: number, outcome: .waits, seconds: (delay ?? 0) + (toleration ?? 0))
                 let kind = pod.controller?.kind
                 if pod.isMirror || kind == "DaemonSet" {
@@ -72,7 +83,7 @@ extension LossAnalysis {
                     (fate.outcome, fate.cause) = (cause == .backoffLimit ? .lost : .waits, cause)
                 } else if !Self.replacingKinds.contains(kind ?? "") {
                     fate.cause = isStranded ? .strandedVolume : kind == "StatefulSet" ? .identity : .operatorOwned
-                    if kind != "StatefulSet" { ignored["how an operator replaces its pods", default: []].insert(number) }
+                    if kind != "StatefulSet" { result.doubts[number] = ["how an operator replaces its pods"] }
                 } else if let application = pod.application, templateNodes[application] == nodes[node].name {
                     (fate.outcome, fate.cause) = (.pending, .namedNode)
                 } else if isStranded {
@@ -81,30 +92,20 @@ extension LossAnalysis {
                     // A volume that is tied to a zone is a disk, and stays attached for as long as the old pod is terminating.
                     fate.outcome = reaches.isEmpty ? .moves : .pending
                     fate.cause = reaches.isEmpty ? nil : .attachedVolume
-                    requests.append(Rescheduler.Request(pod: number, volumes: reaches))
-                    for rule in pod.traits?.rules?.ignored ?? [] { ignored[rule, default: []].insert(number) }
+                    result.requests.append(Rescheduler.Request(pod: number, volumes: reaches))
+                    var doubts = pod.traits?.rules?.ignored ?? []
                     if let job = pod.job, jobs[job]?.perIndex != nil {
-                        ignored["earlier failures that count toward a Job's backoffLimitPerIndex", default: []].insert(number)
+                        doubts.append("earlier failures that count toward a Job's backoffLimitPerIndex")
                     }
                     if reaches.count < pod.claims?.count ?? 0 {
-                        ignored["whether a volume without node affinity, such as a hostPath, can follow its pod", default: []].insert(
-                            number)
+                        doubts.append("whether a volume without node affinity, such as a hostPath, can follow its pod")
                     }
+                    if !doubts.isEmpty { result.doubts[number] = doubts }
                 }
-                fates.append(fate)
+                result.fates.append(fate)
             }
         }
-        let obstacles = rescheduler.pending(among: requests, evicted: evicted, without: loss.nodes)
-        for index in fates.indices {
-            let number = fates[index].pod
-            guard let obstacle = obstacles[number] else { continue }
-            fates[index].outcome = .pending
-            fates[index].cause = .unschedulable(obstacle)
-            if obstacle != .selection, pods[number].priority > 0 {
-                ignored["preemption of pods with a lower priority", default: []].insert(number)
-            }
-        }
-        return fates
+        return result
     }
 
     /// Returns the Jobs that don't replace their evicted pods, each with the cause.
@@ -146,11 +147,11 @@ extension LossAnalysis {
         return delays
     }
 
-    /// Returns the lost ready pods of each application that has too few elsewhere.
-    func podsOfDownApplications(in loss: Loss) -> [Application: [PodObservation]] {
+    /// Returns the ready pods among these of each application that has too few others.
+    func podsOfDownApplications(without ended: [Int]) -> [Application: [PodObservation]] {
         // Pods are large, so only those of the few applications that are down are copied.
         var ready: [Application: [Int]] = [:]
-        for number in loss.nodes.sorted().flatMap({ podsByNode[$0] }) where pods[number].isServing {
+        for number in ended where pods[number].isServing {
             if let application = pods[number].application { ready[application, default: []].append(number) }
         }
         return ready.filter { application, lost in
@@ -161,8 +162,9 @@ extension LossAnalysis {
     }
 
     func applicationFindings(_ loss: Loss, fates: [Fate]) -> [Finding] {
-        let down = podsOfDownApplications(in: loss)
+        let down = podsOfDownApplications(without: fates.filter { $0.preemptor == nil || !pods[$0.pod].isPlaceholder }.map(\.pod))
         guard !down.isEmpty else { return [] }
+        let preemptors = Dictionary(fates.compactMap { fate in fate.preemptor.map { (pods[fate.pod].application, $0) } }) { $1 }
         var recoveries: [Application: Int] = [:]
         for fate in fates where fate.outcome == .moves && pods[fate.pod].isServing {
             if let application = pods[fate.pod].application { recoveries[application] = min(recoveries[application] ?? .max, fate.seconds) }
@@ -173,7 +175,10 @@ extension LossAnalysis {
             let isExempt = exempt.contains(application) || last.allSatisfy { $0.traits?.allowsDowntime == true }
             let isAccepted = isExempt || !isDNS && seconds != nil && builtIn.contains(application)
             let left = (serving[application] ?? 0) - last.count
-            let harm = left == 0 ? "loses its last ready pod" : "keeps only \(left) of its \(needs[application]?.wanted ?? left) members"
+            let preemptor = preemptors[application].map { pods[$0].application?.description ?? "Pod \(pods[$0].title)" }
+            let harm =
+                (preemptor.map { "is preempted by \($0), " } ?? "")
+                + (left == 0 ? "loses its last ready pod" : "keeps only \(left) of its \(needs[application]?.wanted ?? left) members")
             let duration = seconds.map { "is rescheduled within \(Seconds($0))" } ?? "stays down"
             let object = "\(application.kind.lowercased())/\(application.name)"
             // Slipway reads the annotations of only those controllers that have a path.
@@ -181,6 +186,8 @@ extension LossAnalysis {
             let advice: Advice =
                 if isAccepted {
                     isExempt ? "nothing to do: it allows downtime" : "nothing to do: it is a built-in add-on, and returns by itself"
+                } else if preemptor != nil {
+                    "add room in the other zones, or raise its priority"
                 } else if isDNS {
                     "run workers in two zones, then spread the pods: "
                         + "\(command: "\(state.kubectl) rollout restart --namespace kube-system \(object)")"
@@ -190,7 +197,7 @@ extension LossAnalysis {
                 }
             return Finding(
                 kind: isDNS ? .dns : .application, isOutage: !isAccepted, subject: isDNS ? "DNS (\(application))" : "\(application)",
-                effect: "\(harm), and \(duration)", remedy: advice, recoverySeconds: seconds)
+                effect: "\(harm), and \(duration)", remedy: advice, recoverySeconds: seconds, applications: [application])
         }
     }
 
@@ -244,18 +251,34 @@ extension LossAnalysis {
         }
     }
 
-    /// A budget doesn't prevent a loss, but the pods that stay down use it up.
-    func budgetFindings(_ fates: [Fate]) -> [Finding] {
-        var missing: [Int: Int] = [:]
+    /// A budget doesn't prevent a loss, but the pods that stay down use it up. It is an outage if they leave fewer than it asks for.
+    /// - Parameter trustsOperators: Whether operators are taken to replace their pods.
+    func budgetFindings(_ fates: [Fate], trustsOperators: Bool) -> [Finding] {
+        var missing: [Int: [Fate]] = [:]
         for fate in fates where fate.outcome != .moves && pods[fate.pod].isServing {
-            for budget in budgetsByPod[fate.pod] { missing[budget, default: 0] += 1 }
+            for budget in budgetsByPod[fate.pod] { missing[budget, default: []].append(fate) }
         }
-        return missing.filter { $0.value >= budgets[$0.key].disruptionsAllowed }.map { number, _ in
-            Finding(
-                kind: .budget, isOutage: false, subject: "disruption budget \(budgets[number].namespace)/\(budgets[number].name)",
-                effect: "allows no more evictions, so drains wait for the lost pods",
-                remedy: "put off rolling updates during such a loss, or run more replicas than the budget needs")
+        return missing.filter { $0.value.count >= budgets[$0.key].disruptionsAllowed }.map { number, fates in
+            let budget = budgets[number]
+            // A DaemonSet wants no pod on a node that is gone.
+            let needed = fates.count { fate in
+                fate.outcome != .endsWithNode && !allowsDowntime(pods[fate.pod]) && !(trustsOperators && fate.cause == .operatorOwned)
+            }
+            let isBroken = needed > budget.disruptionsAllowed
+            return Finding(
+                kind: .budget, isOutage: isBroken, subject: "disruption budget \(budget.namespace)/\(budget.name)",
+                effect: isBroken
+                    ? "stays \(TerminalText.counted(needed - budget.disruptionsAllowed, "pod")) below its minimum"
+                    : "allows no more evictions, so drains wait for the lost pods",
+                remedy: isBroken
+                    ? "run more replicas than the budget needs, spread them, and keep room for them"
+                    : "put off rolling updates during such a loss, or run more replicas than the budget needs",
+                applications: isBroken ? fates.compactMap { pods[$0.pod].application }.uniqued() : nil)
         }
+    }
+
+    func allowsDowntime(_ pod: PodObservation) -> Bool {
+        pod.traits?.allowsDowntime == true || pod.application.map(exempt.contains) == true
     }
 }
 
@@ -276,6 +299,8 @@ extension LossAnalysis.Cause {
         case .backoffLimit: ("the eviction exceeds the Job's backoff limit, so the Job fails", "raise the limit to allow a retry")
         case .jobPolicy:
             ("the Job's policy waits for the old pod until the node is deleted", "replace the machine, which frees the pod")
+        case .displaced: ("a pod of a higher priority takes its place", "add room in the other zones, or raise its priority")
+        case .webhook(let name): ("the webhook \(name) is down, and fails closed", "keep a pod of the webhook in another zone")
         case .namedNode: ("its template names the lost node", "use a node selector or affinity instead of nodeName")
         case .strandedVolume: ("no remaining node can mount its volume", "run replicas with their own volumes in other zones")
         case .attachedVolume: ("its volume stays attached until the node is deleted", elsewhere)

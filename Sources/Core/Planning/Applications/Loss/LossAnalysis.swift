@@ -25,6 +25,7 @@ public struct LossAnalysis {
     public var templateNodes: [Application: String] = [:]
     /// The Jobs by `NAMESPACE/NAME`.
     public var jobs: [String: JobRetries] = [:]
+    public var webhooks = ServedWebhooks()
 
     let state: ClusterState
     let keeper: KeeperObservation
@@ -39,6 +40,9 @@ public struct LossAnalysis {
     private(set) var poolMembers: [String: Int] = [:]
     /// The pods that occupy a node.
     let pods: [PodObservation]
+    let index: PodIndex
+    /// The pods with host ports, anti-affinity or rules that Slipway ignores.
+    let podsWithRules: [Int]
     private(set) var podsByNode: [[Int]]
     /// The number of ready pods of each application.
     private(set) var serving: [Application: Int] = [:]
@@ -50,6 +54,8 @@ public struct LossAnalysis {
     var keeperResponses: [String: KeeperResponse] = [:]
     /// The pods that each ignored rule applies to.
     var ignored: [String: Set<Int>] = [:]
+    /// The applications that a finding is about.
+    private var harmed: Set<Application> = []
 
     /// - Parameter seen: an observation with the workload, and with the facts of the control plane machines.
     public init(_ state: ClusterState, seen: Observation, keeper: KeeperObservation, presence: KeeperPresence) {
@@ -69,6 +75,10 @@ public struct LossAnalysis {
         self.nodeNumbers = numbers
         self.isUp = isUp
         self.pods = index.pods
+        self.index = index
+        self.podsWithRules = index.pods.indices.filter { pod in
+            index.pods[pod].traits?.rules.map { !$0.hostPorts.isEmpty || !$0.antiAffinity.isEmpty || !$0.ignored.isEmpty } == true
+        }
         self.podsByNode = Array(repeating: [], count: nodes.count)
         self.needs = seen.cluster.workload?.availabilities() ?? [:]
         self.budgets = seen.cluster.workload?.budgets ?? []
@@ -91,9 +101,11 @@ public struct LossAnalysis {
         }
     }
 
-    /// Returns the applications that go down in any scenario, so that the caller can read just their controllers.
+    /// Returns the applications that may go down in any scenario, so that the caller can read just their controllers.
     public func applicationsAtRisk(losing target: String) throws -> [Application] {
-        Set(try losses(target).flatMap { Array(podsOfDownApplications(in: $0).keys) }).sorted()
+        var analysis = self
+        _ = try analysis.forecast(losing: target)
+        return analysis.harmed.sorted()
     }
 
     /// - Parameter target: a zone, a machine, or `LossForecast.anyTarget`.
@@ -111,9 +123,9 @@ public struct LossAnalysis {
             return affected.count == 1 ? "\(rule) (\(example))" : "\(rule) (\(affected.count) pods, such as \(example))"
         }
         if nodes.contains(where: { $0.allocatable == nil }) { rules.append("the room on nodes that report no allocatable resources") }
-        rules.append("dependencies between applications, quotas, admission webhooks and image pulls")
+        rules.append("dependencies between applications, quotas, webhooks' decisions and image pulls")
         return LossForecast(
-            cluster: state.name, target: target, survives: scenarios.allSatisfy(\.survives),
+            cluster: state.name, target: target, survives: scenarios.allSatisfy(\.survives), verdict: .init(scenarios.flatMap(\.findings)),
             alreadyDown: keeper.machines.filter { $0.condition != .healthy || $0.lacksEtcd }.map(\.name), scenarios: scenarios,
             ignored: rules)
     }
@@ -123,17 +135,19 @@ public struct LossAnalysis {
     private mutating func scenario(_ loss: Loss, listsPods: Bool) -> LossForecast.Scenario {
         let (etcd, own) = controlPlaneFindings(loss)
         let hasAPI = etcd.hasQuorum && controlPlane.servesAPI(without: loss.machines)
-        let fates = fates(in: loss, hasAPI: hasAPI)
-        var findings = own + applicationFindings(loss, fates: fates) + volumeFindings(loss)
-        if hasAPI { findings += podFindings(fates) + budgetFindings(fates) }
+        let (fates, workload) = forecastWorkload(in: loss, hasAPI: hasAPI)
+        harmed.formUnion(workload.flatMap { $0.applications ?? [] })
+        var findings = own + workload + volumeFindings(loss)
+        if hasAPI { findings += podFindings(fates) }
         func rank(_ finding: Finding) -> (Int, Int, Int, String) {
             let kind: Int = Finding.Kind.allCases.firstIndex(of: finding.kind) ?? 0
-            return (finding.isOutage ? 0 : 1, kind, finding.recoverySeconds == nil ? 0 : 1, finding.subject)
+            return (finding.isOutage ? 0 : finding.isUncertain ? 1 : 2, kind, finding.recoverySeconds == nil ? 0 : 1, finding.subject)
         }
         findings = findings.map { (rank: rank($0), finding: $0) }.sorted { $0.rank < $1.rank }.map(\.finding)
         let response = keeperResponse(to: loss, hasAPI: hasAPI)
         return LossForecast.Scenario(
-            kind: loss.kind, name: loss.name, machines: loss.machines, survives: !findings.contains(where: \.isOutage), etcd: etcd,
+            kind: loss.kind, name: loss.name, machines: loss.machines, survives: LossForecast.Verdict(findings) == .survives,
+            verdict: LossForecast.Verdict(findings), etcd: etcd,
             keepsAPIAddress: hasAPI && !own.contains { $0.kind == .api && $0.isOutage }, findings: findings,
             pods: listsPods ? fates.map { listed($0) } : nil, keeper: response.whileSilent, keeperIfGone: response.ifGone,
             autoscaler: autoscalerResponse(to: loss, fates: fates, hasAPI: hasAPI, keeper: response))

@@ -5,14 +5,25 @@ public struct LossForecast: Codable, Sendable, Equatable {
     /// The target that stands for every zone and every machine.
     public static let anyTarget = "any"
 
+    public enum Verdict: String, Codable, Sendable {
+        case survives, outage
+        /// Chance, or a rule that the forecast ignores, decides whether there is an outage.
+        case unknown
+
+        init(_ findings: [Finding]) {
+            self = findings.contains(where: \.isOutage) ? .outage : findings.contains(where: \.isUncertain) ? .unknown : .survives
+        }
+    }
+
     public struct Scenario: Codable, Sendable, Equatable {
         public enum Kind: String, Codable, Sendable { case zone, machine }
 
         public var kind: Kind
         public var name: String
         public var machines: [String]
-        /// False if the zone or machine is a single point of failure.
+        /// False if the zone or machine is a single point of failure, or may be one.
         public var survives: Bool
+        public var verdict: Verdict
         public var etcd: Etcd
         public var keepsAPIAddress: Bool
         /// The findings, worst first.
@@ -36,7 +47,7 @@ public struct LossForecast: Codable, Sendable, Equatable {
     public struct Finding: Codable, Sendable, Equatable {
         /// The cases are in order of severity.
         public enum Kind: String, Codable, Sendable, CaseIterable {
-            case etcd, api, dns, application, volume, pods, egress, bastion, budget
+            case etcd, api, dns, webhook, application, volume, pods, egress, bastion, budget
         }
 
         public var kind: Kind
@@ -48,8 +59,13 @@ public struct LossForecast: Codable, Sendable, Equatable {
         public var remedy: Advice
         /// For an application that returns by itself, the seconds until its first replacement is scheduled, at the latest.
         public var recoverySeconds: Int?
+        /// For an outage that may or may not happen, what decides that.
+        public var dependsOn: [String]?
+        /// The applications whose annotations could change the finding.
+        @Transient var applications: [Application]?
 
-        public var sentence: String { "\(subject) \(effect)" }
+        public var isUncertain: Bool { dependsOn != nil }
+        public var sentence: String { "\(subject) \(effect)" + (dependsOn.map { ", depending on \($0.joined(separator: "; "))" } ?? "") }
     }
 
     public struct Pod: Codable, Sendable, Equatable {
@@ -75,8 +91,9 @@ public struct LossForecast: Codable, Sendable, Equatable {
 
     public var cluster: String
     public var target: String
-    /// False if any scenario is a single point of failure.
+    /// False if any scenario is a single point of failure, or may be one.
     public var survives: Bool
+    public var verdict: Verdict
     /// The machines that are out of service already, and stay so in every scenario.
     public var alreadyDown: [String]
     /// The scenarios, worst first.
@@ -86,10 +103,15 @@ public struct LossForecast: Codable, Sendable, Equatable {
 }
 
 extension LossForecast.Scenario {
+    /// The outages, or else the possible ones.
+    public var decisiveFindings: [LossForecast.Finding] { findings.filter { verdict == .unknown ? $0.isUncertain : $0.isOutage } }
+
     /// The worst outage and the number of others, or nil if the cluster survives.
     public var summary: String? {
-        let outages = findings.filter(\.isOutage)
-        return outages.first.map { $0.sentence + (outages.count > 1 ? " (and \(outages.count - 1) more)" : "") }
+        let outages = decisiveFindings
+        return outages.first.map {
+            (verdict == .unknown ? "possibly: " : "") + $0.sentence + (outages.count > 1 ? " (and \(outages.count - 1) more)" : "")
+        }
     }
 
     /// Counts that order scenarios, most significant first.
@@ -97,6 +119,6 @@ extension LossForecast.Scenario {
         let outages = findings.filter(\.isOutage)
         let core: [Int] = [LossForecast.Finding.Kind.etcd, .api, .dns].map { kind in outages.count { $0.kind == kind } }
         let lasting: Int = outages.count { $0.recoverySeconds == nil }
-        return core + [lasting, outages.count, findings.count, machines.count]
+        return core + [lasting, outages.count, findings.count(where: \.isUncertain), findings.count, machines.count]
     }
 }

@@ -15,13 +15,6 @@ struct DrainRehearsal {
         var stuckCount: Int { pending.count + held.count }
     }
 
-    /// The choices that are chance in a real cluster.
-    private struct Luck {
-        var placesLargeFirst: Bool
-        var packs: Bool
-        var startsWithLastPool: Bool
-    }
-
     /// A pod that finds no node has tried them all, so a hopeless plan isn't played to its end.
     private static let failureLimit = 200
 
@@ -29,11 +22,10 @@ struct DrainRehearsal {
     private let applications: [Application?]
     /// The number of pods that each application can spare at a time.
     private let allowances: [Application: Int]
-    private let lowestPriority: Int
     private var scheduler: Rescheduler
     private var scenario = Rescheduler.Scenario()
     private var findings = Findings()
-    private var placesLargeFirst = false
+    private var luck: Rescheduler.Luck?
     private var failures = 0
     /// The protected pods that have no node now.
     private var waiting: [Int: Rescheduler.Obstacle] = [:]
@@ -44,8 +36,8 @@ struct DrainRehearsal {
     static func findings(in layout: RollLayout, input: ForecastInput) -> Findings {
         var rehearsal = DrainRehearsal(layout, input: input)
         let hasPools = Set(layout.turns.map { layout.nodes[$0.drained].machine?.pool }).count > 1
-        for variant in 0..<(hasPools ? 8 : 4) {
-            rehearsal.play(Luck(placesLargeFirst: variant & 1 != 0, packs: variant & 2 != 0, startsWithLastPool: variant & 4 != 0))
+        for startsWithLastPool in hasPools ? [false, true] : [false] {
+            for luck in Rescheduler.Luck.all { rehearsal.play(luck, startsWithLastPool: startsWithLastPool) }
         }
         return rehearsal.findings
     }
@@ -53,7 +45,6 @@ struct DrainRehearsal {
     private init(_ layout: RollLayout, input: ForecastInput) {
         self.layout = layout
         applications = layout.pods.map(\.application)
-        lowestPriority = layout.pods.map(\.priority).min() ?? 0
         scheduler = Rescheduler(
             PodIndex(layout.pods), places: layout.places, nodes: layout.nodes.map(\.model), isOpen: layout.nodes.map(\.isOpen),
             reaches: layout.reaches)
@@ -65,8 +56,8 @@ struct DrainRehearsal {
         }
     }
 
-    private mutating func play(_ luck: Luck) {
-        (scenario, waiting, placesLargeFirst) = (Rescheduler.Scenario(), [:], luck.placesLargeFirst)
+    private mutating func play(_ luck: Rescheduler.Luck, startsWithLastPool: Bool) {
+        (scenario, waiting, self.luck) = (Rescheduler.Scenario(), [:], luck)
         scenario.packs = luck.packs
         queued = Array(layout.pods.indices.filter { layout.places[$0] == nil }.prefix(Self.failureLimit))
         let later = Set(layout.turns.flatMap { [$0.surge, $0.successor] }.compactMap(\.self))
@@ -78,7 +69,7 @@ struct DrainRehearsal {
         // Pools change at the same time, and surplus machines leave last.
         let isSurplus = { (turn: RollLayout.Turn) in turn.surge == nil && turn.successor == nil }
         let pools = Dictionary(grouping: layout.turns.filter { !isSurplus($0) }) { layout.nodes[$0.drained].machine?.pool ?? "" }
-        let ordered = pools.sorted { luck.startsWithLastPool ? $0.key > $1.key : $0.key < $1.key }.flatMap(\.value)
+        let ordered = pools.sorted { startsWithLastPool ? $0.key > $1.key : $0.key < $1.key }.flatMap(\.value)
         for turn in ordered + layout.turns.filter(isSurplus) where failures < Self.failureLimit { play(turn) }
     }
 
@@ -124,20 +115,14 @@ struct DrainRehearsal {
     }
 
     private mutating func schedule(_ pods: [Int]) {
-        let keyed = pods.map { pod in
-            var key = scheduler.order(pod)
-            // Evicted pods reach the scheduler one by one, so a high priority doesn't put them first.
-            key.rank = placesLargeFirst ? key.rank : -key.rank
-            if placesLargeFirst { (key.memory, key.cpu) = (-key.memory, -key.cpu) }
-            return (key: key, pod: pod)
-        }
+        let keyed = pods.map { (key: scheduler.order($0, luck: luck), pod: $0) }
         var displaced: [Int] = []
         for (_, pod) in keyed.sorted(by: { $0.key < $1.key }) {
             waiting[pod] = nil
             guard let obstacle = scheduler.place(layout.request(pod), in: &scenario) else { continue }
-            if layout.pods[pod].priority > lowestPriority, let result = scheduler.preempt(for: layout.request(pod), in: &scenario) {
+            if let result = scheduler.preempt(for: layout.request(pod), in: &scenario) {
                 displaced += result.victims.filter { layout.pods[$0].isMovable }
-                for other in result.candidates where layout.pods[other].isServing {
+                for other in result.alternatives.joined() where layout.pods[other].isServing {
                     if let application = applications[other] { findings.preempted[application] = (other, pod) }
                 }
             } else if layout.isProtected[pod] {

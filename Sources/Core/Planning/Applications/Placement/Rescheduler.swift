@@ -26,6 +26,27 @@ struct Rescheduler {
         var volumes: [Int]
     }
 
+    /// The choices that are chance in a real cluster.
+    struct Luck {
+        static let all = [false, true].flatMap { packs in [false, true].map { Luck(placesLargeFirst: $0, packs: packs) } }
+
+        var placesLargeFirst: Bool
+        var packs: Bool
+    }
+
+    struct Preemption {
+        var pod: Int
+        var victims: [Int]
+        /// For each node that the scheduler might have chosen, the pods that it might have displaced there.
+        var alternatives: [[Int]]
+    }
+
+    struct Outcome {
+        /// The obstacles of the pods that stay pending.
+        var obstacles: [Int: Obstacle] = [:]
+        var preemptions: [Preemption] = []
+    }
+
     fileprivate struct Load {
         var requests = ComputeResources.zero
         var pods: [Int] = []
@@ -87,6 +108,10 @@ struct Rescheduler {
 
     /// The suitable nodes to compare in each zone. The scheduler also scores only a sample of a large cluster.
     private static let sampleSize = 4
+    /// The nodes among which the scheduler chooses its victims, in a cluster of up to 1,000 nodes.
+    private static let preemptionSampleSize = 100
+
+    let lowestPriority: Int
 
     private let pods: [PodObservation]
     private let places: [Int?]
@@ -103,6 +128,7 @@ struct Rescheduler {
         var loads = Array(repeating: Load(), count: nodes.count)
         for case (let pod, let node?) in places.enumerated() { loads[node].add(index.pods[pod], number: pod) }
         self.pods = index.pods
+        self.lowestPriority = index.pods.map(\.priority).min() ?? 0
         self.places = places
         self.nodes = nodes
         self.open = nodes.indices.filter { isOpen[$0] }
@@ -112,30 +138,47 @@ struct Rescheduler {
         self.loads = loads
     }
 
-    /// Returns the obstacles of the requested pods that stay pending.
+    /// Places the replacements of lost pods, and of the pods that those displace.
     /// - Parameter evicted: all pods that Kubernetes evicts, whether or not they are replaced.
-    mutating func pending(among requests: [Request], evicted: [Int], without lost: Set<Int>) -> [Int: Obstacle] {
+    /// - Parameter luck: nil for the likeliest course.
+    /// - Parameter request: returns the request for a displaced pod, or nil if it isn't replaced on another node.
+    mutating func replace(_ requests: [Request], evicted: [Int], without lost: Set<Int>, luck: Luck?, request: (Int) -> Request?) -> Outcome
+    {
         var scenario = Scenario()
+        scenario.packs = luck?.packs == true
         for node in lost { set(node, .closed, in: &scenario) }
         for pod in evicted { if let node = places[pod] { neighbors.evict(pod, from: node, in: &scenario.changes) } }
-        var obstacles: [Int: Obstacle] = [:]
+        var outcome = Outcome()
         var refused: [Siblings: Obstacle] = [:]
-        let ordered = requests.map { (key: order($0.pod), request: $0) }.sorted { $0.key < $1.key }
-        for (_, request) in ordered {
-            let pod = pods[request.pod]
-            let all = candidates(for: pod, volumes: request.volumes).all
+        var queue = requests.map { (key: order($0.pod, luck: luck), request: $0) }.sorted { $0.key < $1.key }.map(\.request)[...]
+        while let next = queue.popFirst() {
+            let pod = pods[next.pod]
+            let all = candidates(for: pod, volumes: next.volumes).all
             let shape = Shape(candidates: all.id, requests: pod.requests)
             let siblings = Siblings(shape: shape, namespace: pod.namespace, controller: pod.controller?.name)
-            guard var obstacle = refused[siblings] ?? place(request, in: &scenario) else { continue }
+            guard var obstacle = refused[siblings] ?? place(next, in: &scenario) else { continue }
+            if refused[siblings] == nil, let preemption = preempt(for: next, sampling: Self.preemptionSampleSize, in: &scenario) {
+                outcome.preemptions.append(preemption)
+                queue += preemption.victims.compactMap(request)
+                continue
+            }
             if refused[siblings] == nil, all.zones.joined().allSatisfy({ lost.contains($0) }) { obstacle = .selection }
             refused[siblings] = obstacle
-            obstacles[request.pod] = obstacle
+            outcome.obstacles[next.pod] = obstacle
         }
-        return obstacles
+        return outcome
+    }
+
+    /// Evicted pods reach the scheduler one by one, so with bad luck a high priority doesn't put them first.
+    func order(_ pod: Int, luck: Luck?) -> (follows: Int, rank: Int, memory: Int, cpu: Int, pod: Int) {
+        var key = order(pod)
+        guard let luck else { return key }
+        if luck.placesLargeFirst { (key.memory, key.cpu) = (-key.memory, -key.cpu) } else { key.rank = -key.rank }
+        return key
     }
 
     /// Pods that follow others come last. The real order within a priority is chance, and small pods first is the unlucky one.
-    func order(_ pod: Int) -> (follows: Int, rank: Int, memory: Int, cpu: Int, pod: Int) {
+    private func order(_ pod: Int) -> (follows: Int, rank: Int, memory: Int, cpu: Int, pod: Int) {
         let (rules, requests) = (pods[pod].traits?.rules, pods[pod].requests)
         return (rules?.affinity.isEmpty == false ? 1 : 0, -pods[pod].priority, requests.memory, requests.milliCPUs, pod)
     }
@@ -229,13 +272,13 @@ struct Rescheduler {
     }
 
     /// Places the pod where it fits without pods of a lower priority. Returns nil if there is no such node.
-    /// - Returns: the pods that it displaces, and all that the scheduler might have chosen instead.
-    mutating func preempt(for request: Request, in scenario: inout Scenario) -> (victims: [Int], candidates: [Int])? {
+    mutating func preempt(for request: Request, sampling limit: Int = sampleSize, in scenario: inout Scenario) -> Preemption? {
+        guard mayPreempt(request.pod) else { return nil }
         let pod = pods[request.pod]
         let checks = neighbors.checks(for: request.pod, after: scenario.changes)
         var options: [(node: Int, victims: [Int], lower: [Int])] = []
         for node in candidates(for: pod, volumes: request.volumes).all.zones.joined() where scenario.takesPods(node) {
-            guard options.count < Self.sampleSize else { break }
+            guard options.count < limit else { break }
             guard conflict(of: request.pod, on: node, checks: checks, in: scenario) == nil else { continue }
             var load = scenario.loads[node] ?? loads[node]
             let lower = load.pods.filter { pods[$0].priority < pod.priority }.sorted { order($0) > order($1) }
@@ -249,8 +292,11 @@ struct Rescheduler {
         guard let chosen = options.min(by: { $0.victims.count < $1.victims.count }) else { return nil }
         for victim in chosen.victims { remove(victim, from: chosen.node, in: &scenario) }
         add(request.pod, to: chosen.node, in: &scenario)
-        return (chosen.victims, options.flatMap(\.lower).filter { pods[$0].requests != .zero || chosen.victims.contains($0) })
+        let alternatives = options.map { option in option.lower.filter { pods[$0].requests != .zero || option.victims.contains($0) } }
+        return Preemption(pod: request.pod, victims: chosen.victims, alternatives: alternatives)
     }
+
+    func mayPreempt(_ pod: Int) -> Bool { pods[pod].priority > lowestPriority && pods[pod].traits?.rules?.neverPreempts != true }
 
     private func conflict(of pod: Int, on node: Int, checks: [Neighbors.Check], in scenario: Scenario) -> (
         kind: Obstacle, coversZone: Bool
