@@ -109,7 +109,13 @@ fi
 
 # One call serves the whole script, because each one keeps systemd busy too.
 services='' running=' ' wanted='' etcd_pid='' backups_began=''
+IFS=. read -r uptime _ </proc/uptime
 add() {
+    # A unit that keeps crashing is active for a moment after each restart. Etcd is active only once it serves.
+    if [ "$active" = active ] && [ "$id" != etcd.service ] && [ "${restarts:-0}" -gt 0 ] &&
+        [ $((uptime - ${began:-0} / 1000000)) -lt 3 ]; then
+        active=activating
+    fi
     if [ -n "$id" ] && [ "$load" != not-found ] && [ "$active" != "" ]; then
         # The name of one of our units, and one of systemd's words.
         services="$services\"$id\":\"$active\","
@@ -119,10 +125,10 @@ add() {
     etcd.service:active | etcd.service:reloading) etcd_pid=${pid:-0} ;;
     slipway-etcd-backup.timer:*) backups_began=$began ;;
     esac
-    id= load= active= wants= pid= began=
+    id= load= active= wants= pid= began= restarts=
 }
-id= load= active= wants= pid= began=
-states=$(systemctl show --property=Id,LoadState,ActiveState,Wants,MainPID,ActiveEnterTimestampMonotonic -- "$@" 2>/dev/null)
+id= load= active= wants= pid= began= restarts=
+states=$(systemctl show --property=Id,LoadState,ActiveState,Wants,MainPID,NRestarts,ActiveEnterTimestampMonotonic -- "$@" 2>/dev/null)
 while read -r line; do
     case $line in
     Id=*) id=${line#Id=} ;;
@@ -130,6 +136,7 @@ while read -r line; do
     ActiveState=*) active=${line#ActiveState=} ;;
     Wants=*) wants=${line#Wants=} ;;
     MainPID=*) pid=${line#MainPID=} ;;
+    NRestarts=*) restarts=${line#NRestarts=} ;;
     ActiveEnterTimestampMonotonic=*) began=${line#*=} ;;
     '') add ;;
     esac

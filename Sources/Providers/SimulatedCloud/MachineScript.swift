@@ -111,7 +111,9 @@ enum MachineScript {
         case .readRecoveryDigest: return .success(machine.recoveryDigest.map { $0 + "\n" } ?? "")
 
         // Services
-        case .startServices(let services): machine.start(services, &etcd, moment)
+        case .startServices(let services):
+            machine.start(services, &etcd, moment)
+            if machine.crashes != nil { return .success(machine.watch(services)) }
         case .stopServices(let services): machine.stop(services)
         case .readKubeletState: return .success((machine.status(of: .kubelet, moment) ?? "inactive") + "\n")
         case .watchServices(let services): return .success(machine.watch(services))

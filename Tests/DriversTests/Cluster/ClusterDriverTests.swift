@@ -76,6 +76,8 @@ import Testing
     func heartbeatFromKubeletStartSecondCounts(start: Int, isFresh: Bool) async throws {
         let scenario = Scenario([ClusterDriverTests.registered()])
         scenario.hosts.on("ActiveEnterTimestamp", says: "\(start)\n")
+        scenario.hosts.on("NRestarts", says: "Id=kubelet.service\nActiveState=active\nNRestarts=0\n")
+        scenario.hosts.on("journalctl", says: "")
         scenario.hosts.on("ping -c 1 -W 2 10.244.21.1 ")
         let queries = Mutex(0)
         let driver = try scenario.driver { stubs in
@@ -87,8 +89,12 @@ import Testing
         }
         #expect(try await driver.perform(step, in: scenario.harness.context) == .changed)
         #expect(queries.withLock { $0 } == 0, "a new node has no stale heartbeat")
+        guard isFresh else {
+            let error = await #expect(throws: SlipwayError.self) { try await driver.perform(step, in: scenario.harness.context) }
+            #expect(error?.cause.contains("no heartbeat") == true)
+            return
+        }
         #expect(try await driver.perform(step, in: scenario.harness.context) == .unchanged)
-        #expect((queries.withLock { $0 } == 2) == isFresh)
     }
 
     @Test func startupTaintIsRemovedLast() async throws {

@@ -22,6 +22,12 @@ import Testing
         #expect(scenario.after(120).problem?.hasPrefix("etcd is down on c") == true)
     }
 
+    @Test func deadAPIServerNeedsAnOperatorWhileItsNodeIsStillReady() {
+        var scenario = Scenario(workers: 1)
+        scenario.observation.machines[0].lacksAPI = true
+        #expect(scenario.after(120).problem?.hasPrefix("the API server is down on c") == true)
+    }
+
     /// The keeper's rules and their inputs, without running any operation.
     private struct Scenario {
         var observation: KeeperObservation

@@ -2,6 +2,7 @@ import Bootstrap
 public import ClusterModel
 import Foundation
 public import Planning
+import Synchronization
 
 /// Performs the steps that use the Kubernetes API.
 public struct ClusterDriver: Driver {
@@ -47,6 +48,7 @@ public struct ClusterDriver: Driver {
     /// The timeout for a kubelet to register its node. Kubelet registers only at startup, so it needs a restart if the Node object was
     /// deleted.
     private static let registration: Duration = .seconds(20)
+    private static let heartbeatTimeout: Duration = .seconds(120)
 
     package init(
         api: APIConnection, machines: MachineLogin, images: ImageImport? = nil, cloud: (any Cloud)? = nil, runID: String = "run",
@@ -184,7 +186,7 @@ public struct ClusterDriver: Driver {
             if state.desired.spec.network.connectsPods {
                 try await machines.waitUntilReachable(name, podCIDR: design.podCIDR, state: state, context: context)
             }
-            try await waitForOwnTaint(name, cluster: cluster, context: context)
+            try await waitForOwnTaint(name, state: state, cluster: cluster, context: context)
         } else {
             context.progress("the node is ready once a network for pods is installed")
         }
@@ -246,24 +248,36 @@ public struct ClusterDriver: Driver {
             on: name, state: state,
             doing: "reading kubelet's start time")
         guard let start = Double(answer.text.trimmingCharacters(in: .whitespacesAndNewlines)) else { return }
-        try await context.run.pollThenContinue(
-            every: .milliseconds(500), for: .seconds(30), onTimeout: { context.progress("kubelet has sent no heartbeat yet: continuing") }
-        ) {
-            try await lastHeartbeat().map { $0.timeIntervalSince1970 >= start } == true ? true : nil
+        let restarts = Mutex(ServiceStability([.kubelet]))
+        let script = ServiceStability([.kubelet]).script
+        let failure = try await context.poll(every: .milliseconds(500), for: Self.heartbeatTimeout) { lines -> Bool? in
+            if try await lastHeartbeat().map({ $0.timeIntervalSince1970 >= start }) == true { return false }
+            lines.report("waiting for kubelet's first heartbeat")
+            let output = try await machines.run(script, on: name, state: state, doing: "watching kubelet").text
+            return restarts.withLock { $0.record(output) } == .crashing(.kubelet) ? true : nil
         }
+        guard failure != false else { return }
+        throw await machines.failure(
+            of: .kubelet, on: name, state: state, doing: "waiting for kubelet to report",
+            cause: failure == nil ? "it has sent no heartbeat within \(Self.heartbeatTimeout)" : "it keeps crashing")
     }
 
     /// Waits for Kubernetes to remove the taints that keep pods off a ready node. That takes some seconds for a node that has come back,
     /// and until the controllers run in a new cluster. Before 1.26 it writes back a stale taint list, restoring a taint that was removed
     /// concurrently.
-    private func waitForOwnTaint(_ name: String, cluster: any ClusterAccess, context: StepContext) async throws {
-        try await context.run.pollThenContinue(
-            every: .milliseconds(250), for: .seconds(60), onTimeout: { context.progress("Kubernetes still taints the node: continuing") }
-        ) {
+    private func waitForOwnTaint(_ name: String, state: ClusterState, cluster: any ClusterAccess, context: StepContext) async throws {
+        let isOpen = try await context.pollUntilDone(every: .milliseconds(250), for: Self.readyTimeout) {
             let taints = try await cluster.node(name)?.taints ?? []
-            return taints.contains { $0.key == Taint.unreachableKey || $0.key == Taint.notReadyKey && $0.effect == .noSchedule }
-                ? nil : true
+            let taint = taints.first { $0.key == Taint.unreachableKey || $0.key == Taint.notReadyKey && $0.effect == .noSchedule }
+            return taint.map { "waiting for Kubernetes to remove the taint \($0.key)" }
         }
+        guard !isOpen else { return }
+        // The controller manager removes them from a node that stays ready.
+        let isReady = try await cluster.node(name)?.isReady == true
+        let machine = isReady ? state.machines.controlPlane.map(\.name).min() ?? name : name
+        throw await machines.failure(
+            of: isReady ? .controllerManager : .kubelet, on: machine, state: state, doing: "waiting for the node to take pods",
+            cause: "Kubernetes still taints it as not ready after \(Self.readyTimeout)")
     }
 
     private func isAdmitted(_ node: NodeObservation, _ design: DesiredNode) -> Bool {

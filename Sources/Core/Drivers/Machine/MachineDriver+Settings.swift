@@ -1,7 +1,6 @@
 import Bootstrap
 import ClusterModel
 import PKI
-import Synchronization
 
 /// Checks and applies the user's flags and setup script, and takes back settings that break a machine.
 extension MachineDriver {
@@ -59,26 +58,15 @@ extension MachineDriver {
     /// Waits until the restarted services stay up, and until an API server that was serving before is ready again.
     func requireStability(of services: [NodeService], _ delivery: Delivery, context: StepContext) async throws {
         let (machine, state) = (delivery.machine, delivery.state)
-        let stability = Mutex(ServiceStability(services))
-        let script = ServiceStability(services).script
-        let verdict = try await context.poll(every: .seconds(1), for: ServiceStart.timeout) { lines -> ServiceStability.Verdict? in
-            let output = try await login.run(script, on: machine, state: state, doing: "watching its services").text
-            let verdict = stability.withLock { $0.record(output) }
-            guard case .waiting(let service) = verdict else { return verdict }
-            lines.report("checking that \(service.rawValue) stays up")
-            return nil
+        if let broken = try await serviceStart.unstableService(among: services, on: machine, state: state, context: context) {
+            throw await settingsFailure(of: broken, delivery)
         }
-        var broken: NodeService?
         let serving: [NodeService] = [.etcd, .apiserver]
-        if case .crashing(let service) = verdict {
-            broken = service
-        } else if services.contains(where: serving.contains), serving.allSatisfy({ delivery.facts.services[$0] == "active" }),
+        if services.contains(where: serving.contains), serving.allSatisfy({ delivery.facts.services[$0] == "active" }),
             try await !waitForReadiness(of: machine, state: state, context: context)
         {
-            broken = .apiserver
+            throw await settingsFailure(of: .apiserver, delivery)
         }
-        if verdict == nil { broken = broken ?? stability.withLock { $0.unstable } ?? services.first }
-        if let broken { throw await settingsFailure(of: broken, delivery) }
     }
 
     func settingsFailure(of service: NodeService, _ delivery: Delivery) async -> SlipwayError {

@@ -78,11 +78,36 @@ struct ServiceStart {
         let units = services.map(\.unit).joined(separator: " ")
         let names = services.map(\.rawValue).joined(separator: ", ")
         context.progress("starting \(names)")
-        let begin = Self.startScript(services).prefixed(with: "systemctl reset-failed \(units) 2>/dev/null; ")
-        try await login.run(begin, on: machine, state: state, doing: "starting \(names)", timeout: .seconds(60))
+        // A new machine has no history, and asking for it would delay its start.
+        let history = state.machines[machine]?.isNew == true ? "" : ServiceStability(services).script.text + "; "
+        let begin = Self.startScript(services).prefixed(with: history + "systemctl reset-failed \(units) 2>/dev/null; ")
+        let before = try await login.run(begin, on: machine, state: state, doing: "starting \(names)", timeout: .seconds(60)).text
         let joining =
             (services.contains(.kubelet) ? BinaryRecord.firstScript : "") + Self.joinScript(units) + ServiceHealth.portWaitScript(services)
         try await waitUntilHealthy(services, joining: joining, on: machine, state: state, context: context)
+        // The plan waits for etcd's quorum and the API's readiness, which prove more.
+        let crashed = ServiceStability.crashed(among: services, in: before).filter { ![.etcd, .apiserver].contains($0) }
+        guard !crashed.isEmpty, let broken = try await unstableService(among: crashed, on: machine, state: state, context: context) else {
+            return
+        }
+        throw await login.failure(of: broken, on: machine, state: state, doing: "starting \(broken.rawValue)", cause: "it keeps crashing")
+    }
+
+    /// Returns the first of the services that doesn't stay up, or nil once all have.
+    func unstableService(among services: [NodeService], on machine: String, state: ClusterState, context: StepContext) async throws
+        -> NodeService?
+    {
+        let stability = Mutex(ServiceStability(services))
+        let script = ServiceStability(services).script
+        let verdict = try await context.poll(every: .seconds(1), for: Self.timeout) { lines -> ServiceStability.Verdict? in
+            let output = try await login.run(script, on: machine, state: state, doing: "watching its services").text
+            let verdict = stability.withLock { $0.record(output) }
+            guard case .waiting(let service) = verdict else { return verdict }
+            lines.report("checking that \(service.rawValue) stays up")
+            return nil
+        }
+        if case .crashing(let service) = verdict { return service }
+        return verdict == nil ? stability.withLock { $0.unstable } ?? services.first : nil
     }
 
     /// - Parameters:
@@ -103,10 +128,9 @@ struct ServiceStart {
         guard !isHealthy else { return }
         let unhealthy = try await login.hosts.run(script, on: endpoint, timeout: .seconds(60)).text.split(whereSeparator: \.isWhitespace)
         guard let first = unhealthy.first.flatMap({ NodeService(rawValue: String($0)) }) else { return }
-        throw SlipwayError(
-            .failed, doing: "starting \(first.rawValue)", cause: "the service was not healthy within \(ServiceStart.timeout)",
-            hint: state.log(of: first, on: machine),
-            log: await login.unitLog(first, on: machine, state: state))
+        throw await login.failure(
+            of: first, on: machine, state: state, doing: "starting \(first.rawValue)",
+            cause: "the service was not healthy within \(ServiceStart.timeout)")
     }
 
     /// Starts etcd if it has data, and waits for any member to report a quorum. This member's own health won't do: it is never healthy

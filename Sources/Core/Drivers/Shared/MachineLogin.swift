@@ -1,6 +1,7 @@
 import Bootstrap
 public import ClusterModel
 import PKI
+import Planning
 
 /// Logs in to the cluster's machines, using the address, pinned host key and identity from the state and secrets.
 public struct MachineLogin: Sendable {
@@ -62,6 +63,13 @@ public struct MachineLogin: Sendable {
         let result = try? await hosts.run(script, on: endpoint, timeout: .seconds(20))
         let log = Self.excerpt(of: result?.text.split(separator: "\n").map(String.init) ?? [])
         return (try? await secretsCache.secrets())?.hidingFiles(in: log) ?? []
+    }
+
+    /// Returns the error for a service that doesn't work, with the end of its log.
+    func failure(of service: NodeService, on machine: String, state: ClusterState, doing: String, cause: String) async -> SlipwayError {
+        SlipwayError(
+            .failed, doing: doing, cause: cause, hint: state.log(of: service, on: machine),
+            log: await unitLog(service, on: machine, state: state))
     }
 
     /// Returns the lines up to systemd's last report of a crash, and the latest lines. Neither is enough alone: a service that has just

@@ -25,6 +25,8 @@ public struct KeeperObservation: Sendable, Equatable {
         var needsAdmission = false
         /// Whether a control plane machine accepts logins, but doesn't take part in etcd. Its node may still be ready.
         var lacksEtcd = false
+        /// The same for its API server.
+        var lacksAPI = false
         /// Whether the user has exempted the node from repair.
         var isExempt = false
         /// When cluster-autoscaler tainted the node for removal.
@@ -39,6 +41,7 @@ public struct KeeperObservation: Sendable, Equatable {
         var fault: String {
             // Its kubelet reports through its own etcd member, so the node soon stops being ready.
             if lacksEtcd, condition == .healthy || condition == .notReady && !isNew { return "etcd is down on \(name)" }
+            if lacksAPI, !isNew, [.healthy, .notReady].contains(condition) { return "the API server is down on \(name)" }
             return "\(name) is \(condition == .healthy && needsAdmission ? "not admitted" : condition.rawValue)"
         }
     }
@@ -149,6 +152,7 @@ extension KeeperObservation {
                 condition: Condition(MachineCondition(entry, record: records[entry.name], host: seen.hosts[entry.name], node: node)),
                 isNew: entry.hasNeverServed, isSpot: entry.design.market == .spot, zone: entry.zone,
                 needsAdmission: !entry.hasNeverServed && node?.isAdmitted == false, lacksEtcd: lacksEtcd(entry),
+                lacksAPI: entry.role == .controlPlane && seen.hosts[entry.name]?.facts.map { $0.services[.apiserver] != "active" } == true,
                 isExempt: node?.annotations[Self.exemptionAnnotation] == "true",
                 removalTaintTime: node.flatMap { AutoscalerMarks.taintTime(of: $0) },
                 protectionEnd: node.flatMap { AutoscalerMarks.protectionEnd(of: $0) })

@@ -29,11 +29,21 @@ public struct ServiceStability: Sendable {
     /// The first service that hasn't stayed up yet.
     public var unstable: NodeService? { services.first { last[$0].map { $0.samples < Self.stableSamples } == true } }
 
-    /// Records one output of `script`. Stopped services are ignored.
-    public mutating func record(_ output: String) -> Verdict {
-        let units = output.split(separator: "\n\n").map { block in
+    /// Returns the services that have crashed since they were last started, given one output of `script`.
+    public static func crashed(among services: [NodeService], in output: String) -> [NodeService] {
+        let failing = units(in: output).filter { $0["ActiveState"] == "failed" || $0["NRestarts"].flatMap { Int($0) } ?? 0 > 0 }
+        return services.filter { service in failing.contains { $0["Id"] == service.unit[...] } }
+    }
+
+    private static func units(in output: String) -> [[Substring: Substring]] {
+        output.split(separator: "\n\n").map { block in
             Dictionary(block.split(separator: "\n").map { $0.split(separator: "=") }.filter { $0.count == 2 }.map { ($0[0], $0[1]) }) { $1 }
         }
+    }
+
+    /// Records one output of `script`. Stopped services are ignored.
+    public mutating func record(_ output: String) -> Verdict {
+        let units = Self.units(in: output)
         var verdict = Verdict.stable
         for service in services {
             guard let unit = units.first(where: { $0["Id"] == service.unit[...] }), unit["ActiveState"] != "inactive" else { continue }

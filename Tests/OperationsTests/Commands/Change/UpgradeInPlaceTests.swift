@@ -68,7 +68,7 @@ import Testing
             #expect(!steps.contains { $0.action.kind == .cloud })
             let order = harness.simulator.changes.all.compactMap { change -> String? in
                 if change.hasPrefix("api apply Deployment/coredns") { return "add-on" }
-                return change.firstMatch(of: /^run on demo-([a-z-]+-\d): systemctl (stop|reset-failed) .*kubelet/)
+                return change.firstMatch(of: /^run on demo-([a-z-]+-\d): systemctl (stop|show .*reset-failed) .*kubelet/)
                     .map { "\($0.2 == "stop" ? "stop" : "start") \($0.1)" }
             }
             let turns = { (names: [String]) in names.flatMap { ["stop \($0)", "start \($0)"] } }
@@ -124,7 +124,9 @@ import Testing
 
     @Test func failedMachineStopsUpgradeOfOthers() async throws {
         try await Self.hosts.copy { harness in
-            for _ in 1...2 { await upgrade(harness, failingAt: "run on \(Harness.controlPlaneNode): systemctl reset-failed") }
+            for _ in 1...2 {
+                await upgrade(harness, failingAt: "run on \(Harness.controlPlaneNode): systemctl show --property=Id,ActiveState")
+            }
             #expect(Set(releases(harness).values) == ["1.35.6"])
             let begun = try await harness.state().machines.values.filter { $0.version == nil }
             #expect(begun.map(\.name) == [Harness.controlPlaneNode])
