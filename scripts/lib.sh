@@ -195,6 +195,22 @@ debian_archive() {
     die "apt has no entry for Debian's archive"
 }
 
+# download_debian FOLDER SUITE PACKAGE...: unpacks into FOLDER/SUITE. apt gets its own lists, so the system's stay as they are.
+download_debian() {
+  local suite=$2 folder=$1/apt-$2 archive file
+  archive=$(debian_archive)
+  mkdir -p "$folder"/{lists/partial,cache/archives/partial}
+  echo "deb [signed-by=/usr/share/keyrings/debian-archive-keyring.gpg] $archive $suite main" >"$folder/list"
+  local apt=(
+    apt-get -qq -o "Dir::Etc::SourceList=$folder/list" -o Dir::Etc::SourceParts=/nonexistent -o "Dir::State::Lists=$folder/lists"
+    -o "Dir::Cache=$folder/cache" -o Dir::State::status=/dev/null -o Acquire::Languages=none -o Acquire::Retries=3
+    -o APT::Sandbox::User=root -o Debug::NoLocking=1 -o APT::Update::Error-Mode=any
+  )
+  "${apt[@]}" update || die "Debian $suite could not be read"
+  env -C "$folder" "${apt[@]}" download "${@:3}" || die "Debian $suite does not have all of: ${*:3}"
+  for file in "$folder"/*.deb; do dpkg-deb -x "$file" "$1/$suite"; done
+}
+
 # conda_create PREFIX PACKAGE...: without dependencies, because these programs need the C library at most.
 conda_create() {
   micromamba create --quiet --yes --no-rc --override-channels --channel conda-forge --no-deps --prefix "$@"

@@ -22,7 +22,7 @@ import Testing
         let harness = try await HostsHarness.withTwoHosts()
         try await publish(Self.cluster(firewall: true, api: api), in: harness)
         let ports = [1, 2].map { harness.hosts.host($0).tableScript.firstMatch(of: /\nPORTS=([0-9,]+)/).map { String($0.1) } }
-        #expect(ports == ["2379,2380,2381,\(api.isEmpty ? "" : "6443,")10248,10250,10256,10257,10259", "10248,10250,10256"])
+        #expect(ports == ["2379,2380,2381,\(api.isEmpty ? "" : "6443,")10248,10249,10250,10256,10257,10259", "10248,10249,10250,10256"])
     }
 
     @Test func olderClusterStaysOpenUntilItsSpecSaysOtherwise() async throws {

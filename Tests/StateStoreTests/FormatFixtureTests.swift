@@ -541,6 +541,7 @@ import Testing
         (chart.name, chart.settings.certificatesRevision, chart.settings.secretsRevision) = ("db", nil, nil)
         (chart.helm.wait, chart.helm.timeout, chart.helm.managed) = (false, Seconds(60), true)
         (newer.desired.spec.helmReleases, newer.desired.spec.allowDataLoss) = ([chart], ["Secret web/db"])
+        newer.desired.spec.monitoring = MonitoringSpec(controlPlane: true)
         newer.desired.spec.access.people = [UserSpec(name: "ana")]
         newer.desired.spec.access.groups = [UserSpec(name: "web team")]
         newer.desired.spec.access.oidc = OIDCSpec(

@@ -2,7 +2,7 @@
 # Connects this host's pods with those of the others, from the table on its disk: no API is needed, so it works after any reboot.
 # Running it again repairs what others have removed. Environment: PEERS, a file with a line `RANGE ADDRESS ROLE` for each host; ADDRESS and
 # RANGE, this host's own; POD_CIDR; TUNNEL_ID, TUNNEL_PORT, TUNNEL_MTU; TUNNEL_KEY, the file of the private key if the tunnel is WireGuard.
-# Each line of the table then ends with the host's public key.
+# Each line of the table then ends with the host's public key. METRICS_PORTS, if the cluster may scrape any, separated by commas.
 set -eu
 link=slipway0
 
@@ -35,6 +35,8 @@ $(for from in cni0 $link; do
     echo "-A SLIPWAY-FORWARD -i $from -j ACCEPT"
     echo "-A SLIPWAY-FORWARD -o $from -m conntrack --ctstate RELATED,ESTABLISHED,DNAT -j ACCEPT"
 done)
+$([ -z "${METRICS_PORTS:-}" ] || { printf -- '-i %s\n' cni0 $link && awk '{ print "-s", $2 }' "$PEERS"; } |
+    sed "s/.*/-A SLIPWAY-INPUT & -p tcp -m multiport --dports $METRICS_PORTS -j ACCEPT/")
 COMMIT
 RULES
 

@@ -187,10 +187,10 @@ extension AddonInput {
 }
 
 extension ClusterSpec {
-    /// The desired add-ons: the built-in ones in spec order, then those for the spec's users, runtimes, images and manifests.
+    /// The desired add-ons: the built-in ones in spec order, then those for the spec's users, runtimes, monitoring, images and manifests.
     public var wantedAddons: [Addon] {
         (addons ?? []).compactMap { Addon.named($0.name, on: cloud.provider) }
-            + [Addon.people(access), Addon.runtimeClasses(self)].compactMap { $0 }
+            + [Addon.people(access), Addon.runtimeClasses(self), Addon.metricsTargets(self)].compactMap { $0 }
             + (images?.isEmpty == false ? [.images(images ?? [])] : []) + (manifests ?? []).map(Addon.init)
     }
 

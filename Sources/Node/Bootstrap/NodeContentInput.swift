@@ -42,6 +42,8 @@ public struct NodeContentInput: Sendable, Hashable {
     public var isSpot = false
     /// Whether the controller manager gives up on a silent node sooner than by default.
     public var shortensNodeGracePeriod = false
+    /// Whether the components serve their metrics beyond loopback.
+    public var exposesMetrics = false
     public var settings = NodeSettings()
     /// A value that changes whenever the cluster's secrets do.
     public var secretsVersion: String
@@ -97,6 +99,7 @@ public struct NodeContentInput: Sendable, Hashable {
         oidc = spec.access.oidc
         isSpot = machine.market == .spot
         shortensNodeGracePeriod = machine.role == .controlPlane && spec.shortensNodeGracePeriod
+        exposesMetrics = spec.exposesMetrics
         settings = NodeSettings(of: machine, in: spec)
     }
 

@@ -27,7 +27,7 @@ struct HostFirewall {
 
     /// Includes the ports that are on loopback by default, because a component's flags can move them. An etcd on a worker is its owner's.
     private static func ports(on role: MachineRole, limitsAPI: Bool) -> [Int] {
-        let node = [NodePorts.kubeletHealth, NodePorts.kubelet, NodePorts.proxyHealth]
+        let node = [NodePorts.kubeletHealth, NodePorts.proxyMetrics, NodePorts.kubelet, NodePorts.proxyHealth]
         guard role == .controlPlane else { return node }
         return [NodePorts.etcdClient, NodePorts.etcdPeer, NodePorts.etcdMetrics] + (limitsAPI ? [NodePorts.api] : []) + node
             + [NodePorts.controllerManager, NodePorts.scheduler]

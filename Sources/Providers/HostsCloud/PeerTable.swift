@@ -53,6 +53,7 @@ struct PeerTable: Sendable {
 
     private func settings(of member: HostInventory.Member) -> String {
         let tunnel = inventory.settings.tunnel
+        let metrics = inventory.metricsPorts[member.design.role].map { "\nMETRICS_PORTS=\($0.map(String.init).joined(separator: ","))" }
         return """
             PEERS=\(Self.tablePath)
             ADDRESS=\(member.address.map { "\($0)" } ?? "")
@@ -61,7 +62,7 @@ struct PeerTable: Sendable {
             TUNNEL_ID=\(Int(cluster.uid.prefix(6), radix: 16) ?? 0)
             TUNNEL_PORT=\(tunnel.port)
             TUNNEL_MTU=\(tunnel.mtu)
-            """ + (inventory.usesWireGuard ? "\nTUNNEL_KEY=\(Self.folder)/wireguard.key" : "")
+            """ + (inventory.usesWireGuard ? "\nTUNNEL_KEY=\(Self.folder)/wireguard.key" : "") + (metrics ?? "")
     }
 
     /// Returns the digest that the host reports once `script(for:)` has completed.

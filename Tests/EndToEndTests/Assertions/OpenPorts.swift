@@ -7,10 +7,11 @@ struct OpenPorts {
 
     let mock: HostsMock
     let client: HostsMock.Host
+    var ports = all
 
     func of(_ address: String) async throws -> [Int] {
         let script = """
-            for port in \(Self.all.map(\.description).joined(separator: " ")); do
+            for port in \(ports.map(\.description).joined(separator: " ")); do
                 (timeout 2 bash -c "exec 3<>/dev/tcp/\(address)/$port" 2>/dev/null && echo $port || :) &
             done
             wait

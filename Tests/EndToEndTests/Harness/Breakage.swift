@@ -1,4 +1,5 @@
 import Bootstrap
+import ClusterModel
 import Foundation
 
 /// One installed item, and a script that breaks it.

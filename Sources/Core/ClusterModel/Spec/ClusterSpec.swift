@@ -58,6 +58,8 @@ public struct ClusterSpec: Codable, Sendable, Equatable {
     public var repair: RepairSpec?
     /// If nil, namespaces without a level of their own accept privileged pods.
     public var podSecurity: PodSecurityLevel?
+    /// If nil, only the API server and kubelet can be scraped.
+    public var monitoring: MonitoringSpec?
 
     public init(
         kubernetesVersion: KubernetesVersion?, cloud: CloudSpec, access: AccessSpec, controlPlane: ControlPlaneSpec, pools: [PoolSpec],

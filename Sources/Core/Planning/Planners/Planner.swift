@@ -191,6 +191,13 @@ public enum Planner {
         try EvenControlPlane.check(desired, existing: max(old.controlPlane.count, state.machines.controlPlane.count))
         try UpgradeRules.check(state, desired: desired)
         try checkIssuer(state, desired: desired)
+        // Only here is it known that a spec without the setting belongs to a cluster with open ports.
+        if new.exposesMetrics, let hosts = new.cloud.hosts, hosts.firewall != true {
+            throw SlipwayError(
+                .refused, at: Address(.cluster, state.name), doing: "planning",
+                cause: "the hosts' firewall is off, so anyone could read the metrics of spec.monitoring.controlPlane",
+                hint: "set spec.cloud.hosts.firewall to true")
+        }
         if old.cloud.provider != new.cloud.provider {
             throw refuse("spec.cloud.provider", old.cloud.provider.rawValue, new.cloud.provider.rawValue)
         }

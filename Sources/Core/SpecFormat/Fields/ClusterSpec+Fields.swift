@@ -45,6 +45,7 @@ extension ClusterSpec {
         SpecField("backups", \.backups, blank: BackupSpec(), BackupSpec.fields, example: "{every: 1h, keep: 24}"),
         SpecField("keeper", \.keeper, blank: KeeperSpec(), KeeperSpec.fields, example: "{store: s3://BUCKET}"),
         SpecField("repair", \.repair, blank: RepairSpec(), RepairSpec.fields, example: "{wait: 10m}"),
+        SpecField("monitoring", \.monitoring, blank: MonitoringSpec(), MonitoringSpec.fields, example: "{controlPlane: true}"),
         SpecField(
             "podSecurity", \.podSecurity, .choice("Pod Security level"),
             "The Pod Security level of namespaces without one of their own. Absent: they accept privileged pods."),
@@ -52,7 +53,16 @@ extension ClusterSpec {
     ]
 }
 
+extension MonitoringSpec {
+    fileprivate static let fields: [SpecField<MonitoringSpec>] = [
+        SpecField(
+            "controlPlane", \.controlPlane, .flag,
+            "Whether pods can scrape etcd, the scheduler, the controller manager and kube-proxy. Default: false.")
+    ]
+}
+
 extension FieldPath {
+    static let monitoring = spec.field("monitoring").field("controlPlane")
     static let kubernetesVersion = spec.field("kubernetesVersion")
     static let addons = spec.field("addons")
     static let manifests = spec.field("manifests")

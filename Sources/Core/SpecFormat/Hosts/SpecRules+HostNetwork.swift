@@ -57,6 +57,9 @@ extension SpecRules {
 
     private mutating func checkFirewall(_ settings: HostsCloudSpec) {
         let path = FieldPath.hostsSettings.field("firewall")
+        if settings.firewall == false, spec.exposesMetrics {
+            error(.monitoring, "the hosts' firewall is off, so anyone could read the metrics", "set \(path) to true", related: [path])
+        }
         if settings.firewall == false, !spec.access.api.isEmpty {
             warning(.accessAPI, "the hosts' firewall is off: these ranges have no effect", "set \(path) to true", related: [path])
         }

@@ -3,6 +3,11 @@ import ClusterModel
 
 /// Rules for the user's own Kubernetes objects.
 extension SpecRules {
+    mutating func refuseManifest(named name: String, usedFor purpose: String) {
+        guard let index = spec.manifests?.firstIndex(where: { $0.name == name }) else { return }
+        error(FieldPath.manifests.index(index).field("name"), "Slipway uses this name for \(purpose)", "choose another name")
+    }
+
     mutating func checkManifests() {
         guard let manifests = spec.manifests, !manifests.isEmpty else { return }
         var seen: Set<String> = []

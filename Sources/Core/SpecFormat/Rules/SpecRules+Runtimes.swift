@@ -18,11 +18,8 @@ extension SpecRules {
                 hasDefault = true
             }
         }
-        if groups.contains(where: { $0.group.runtimes?.isEmpty == false }),
-            let index = spec.manifests?.firstIndex(where: { $0.name == Addon.runtimeClassesName })
-        {
-            error(FieldPath.manifests.index(index).field("name"), "Slipway uses this name for the spec's runtimes", "choose another name")
-        }
+        let hasRuntimes = groups.contains { $0.group.runtimes?.isEmpty == false }
+        if hasRuntimes { refuseManifest(named: Addon.runtimeClassesName, usedFor: "the spec's runtimes") }
     }
 
     private mutating func checkRuntime(_ runtime: RuntimeSpec, at path: FieldPath) {

@@ -35,6 +35,7 @@ struct SpecRules {
         checkPools()
         checkSettings()
         checkRuntimes()
+        if spec.exposesMetrics { refuseManifest(named: Addon.metricsTargetsName, usedFor: "monitoring") }
         checkMergedSettings()
         checkNetwork()
         checkAddons()

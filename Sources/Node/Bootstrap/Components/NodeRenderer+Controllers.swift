@@ -20,13 +20,16 @@ extension ClusterSpec {
 }
 
 extension NodeRenderer {
+    /// A controller listens on one address, and the health checks use loopback.
+    private var controllerAddress: String { input.exposesMetrics ? "0.0.0.0" : "127.0.0.1" }
+
     mutating func addControllerManager() throws {
         let kubeconfig = "\(NodePaths.kubernetes)/controller-manager.kubeconfig"
         var command = CommandText("\(NodePaths.binaries)/kube-controller-manager")
         command.flag("allocate-node-cidrs", false)
         command.flag("authentication-kubeconfig", kubeconfig)
         command.flag("authorization-kubeconfig", kubeconfig)
-        command.flag("bind-address", "127.0.0.1")
+        command.flag("bind-address", controllerAddress)
         command.flag("client-ca-file", NodePaths.authority(.kubernetes))
         command.flag("cluster-cidr", input.network.podCIDR.description)
         command.flag("cluster-name", input.cluster.name)
@@ -69,7 +72,7 @@ extension NodeRenderer {
         var command = CommandText("\(NodePaths.binaries)/kube-scheduler")
         command.flag("authentication-kubeconfig", kubeconfig)
         command.flag("authorization-kubeconfig", kubeconfig)
-        command.flag("bind-address", "127.0.0.1")
+        command.flag("bind-address", controllerAddress)
         command.flag("client-ca-file", NodePaths.authority(.kubernetes))
         command.flag("kubeconfig", kubeconfig)
         command.flag("leader-elect", true)

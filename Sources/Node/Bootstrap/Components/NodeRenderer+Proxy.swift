@@ -41,7 +41,7 @@ extension NodeRenderer {
             "clusterCIDR": .string(input.network.podCIDR.description),
             "healthzBindAddress": .string("\(input.late.address):\(NodePorts.proxyHealth)"),
             "hostnameOverride": .string(input.machine),
-            "metricsBindAddress": "127.0.0.1:10249",
+            "metricsBindAddress": .string("\(input.exposesMetrics ? input.late.address : "127.0.0.1"):\(NodePorts.proxyMetrics)"),
             "mode": "iptables",
         ]
         if input.provider.traits.sharesHost {

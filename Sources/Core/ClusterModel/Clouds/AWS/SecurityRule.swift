@@ -117,6 +117,9 @@ public struct SecurityRule: Sendable, Hashable {
         if spec.keeper?.exposeMetrics == true {
             rules += MachineRole.nodeRoles.map { allow(.controlPlane, "tcp", NodePorts.keeper, from: .group($0), "metrics of the keeper") }
         }
+        for port in spec.metricsPorts(on: .controlPlane) {
+            rules.append(allow(.controlPlane, "tcp", port, from: .group(.worker), "metrics, through workers"))
+        }
         // A pod network that the user installs may need any tunnel, routing protocol or health check between nodes.
         if !spec.network.connectsPods {
             rules += MachineRole.nodeRoles.map { allow(.controlPlane, "-1", from: .group($0), "network of pods") }

@@ -35,6 +35,8 @@ public struct HostInventory: Sendable, Hashable {
     public var closesPorts = false
     /// The ranges that may reach the API besides the cluster itself, if the ports are closed. Empty allows everyone.
     public var apiSources: [IPv4CIDR] = []
+    /// The ports that the cluster may scrape on the control plane and on workers.
+    public var metricsPorts: [MachineRole: [Int]] = [:]
     /// The state's highest ordinals, by pool.
     public var highWater: [String: Int] = [:]
     /// The cluster, or nil if there is no state. Only the hosts themselves then record which cluster they belong to.
@@ -71,6 +73,7 @@ public struct HostInventory: Sendable, Hashable {
         forwardsDNS = spec.lists(addon: AddonSpec.dns) || state == nil && spec.hasDefaultAddons
         closesPorts = settings.firewall ?? (state == nil)
         apiSources = spec.access.api
+        for role in MachineRole.nodeRoles where spec.exposesMetrics { metricsPorts[role] = spec.metricsPorts(on: role) }
         highWater = state?.highWater ?? [:]
         cluster = state?.identity
         for entry in (state?.followingHosts(of: spec).machines ?? [:]).values {
