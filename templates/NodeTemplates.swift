@@ -16,6 +16,7 @@ public enum NodeTemplates {
     public static var etcdBackupUnit: String { Embedded.node_etcd_backup_service }
     public static var etcdBackupTimer: String { Embedded.node_etcd_backup_timer }
     public static var etcdDefragmentScript: String { Embedded.node_etcd_defragment_sh }
+    public static var etcdctlScript: String { Embedded.node_etcdctl_sh }
     public static var etcdUnit: String { Embedded.node_etcd_service }
     public static var etcdStartScript: String { Embedded.node_etcd_start_sh }
     public static var patchCheckScript: String { Embedded.node_patch_check_sh }

@@ -351,6 +351,37 @@ struct HealthCheckTests {
         }
     }
 
+    @Test func journalsAreMergedAndEtcdctlWorksAsTyped() async throws {
+        try await withHarness { harness in
+            let store = try await cluster(harness)
+            let machines = try await store.machines(Self.name)
+            let lines = try await store.slipway("logs", Self.name, "--unit", "kubelet", "--since", "3h").expect(0).output.split(
+                separator: "\n")
+            let entries = lines.filter { !$0.hasPrefix(" ") }.map { $0.split(separator: " ") }
+            try check(Set(entries.map { String($0[1]) }) == Set(machines.map(\.name)), "not every machine has entries")
+            try check(entries.map { $0[0] } == entries.map { $0[0] }.sorted(), "the entries aren't in order")
+
+            let worker = try machines.worker.name
+            func log(_ word: String) async throws {
+                try await store.on(worker, of: Self.name, "systemd-run --wait --unit slipway-\(word) echo \(word)-entry")
+            }
+            try await log("first")
+            let followed = try await store.slipway("logs", Self.name, "--machine", worker, "--since", "1m", "--follow") { program in
+                _ = try await until("the first entry is shown") { program.output.contains("]: first-entry") ? true : nil }
+                try await log("second")
+                _ = try await until("the second entry is shown") { program.output.contains("]: second-entry") ? true : nil }
+                program.send(SIGINT)
+            }
+            try check(try followed.expect(0).output.ranges(of: "]: first-entry").count == 1, "an entry is repeated")
+
+            // Kubernetes 1.20 uses the system's own etcdctl.
+            guard Setup.budgetVersion == "policy/v1" else { return }
+            let controlPlane = try machines.control.name
+            let script = "etcdctl member list && ETCDCTL_ENDPOINTS=localhost:2379 etcdctl endpoint health"
+            try check(try await store.on(controlPlane, of: Self.name, script).contains(controlPlane), "etcdctl doesn't list the member")
+        }
+    }
+
     @Test func clusterIsDeleted() async throws {
         try await withHarness { harness in
             _ = try await cluster(harness).slipway("delete", "cluster", Self.name, "--delete-volumes", "--yes").expect(0)

@@ -40,7 +40,7 @@ import Testing
         ("update cluster demo --target=terraform", "slipway plan cluster"), ("create cluster x --ssh-public-key k", "access.sshPublicKeys"),
         ("udpate cluster demo", "slipway update cluster demo"), ("update clustr demo", "slipway update cluster demo"),
         ("create clustr --yes", "slipway create cluster"), ("delete pol demo nodes --yes", "slipway delete pool demo nodes"),
-        ("list", "slipway get clusters"), ("logs demo", "slipway get runs"), ("diff", "slipway apply -f"), ("reset", "slipway delete"),
+        ("list", "slipway get clusters"), ("log demo", "slipway get runs"), ("diff", "slipway apply -f"), ("reset", "slipway delete"),
         ("kubeconfig", "slipway export kubeconfig"), ("get kubeconfig", "slipway export kubeconfig"), ("get demo", "use one of: clusters"),
         ("cluster create x", "slipway create cluster x"), ("cluster list", "slipway get clusters"), ("create x --config a", "with -f"),
         ("create x --provider aws", "use --cloud"), ("delete demo --auto-approve", "use --yes"), ("update demo --dry-run", "without --yes"),

@@ -79,7 +79,7 @@ import Testing
                 "create", "replace", "set", "edit", "unlock", "update", "rolling-update", "reconcile", "upgrade", "patch", "rotate",
                 "clean", "apply", "stop",
                 "start", "backup", "restore", "delete", "import", "serve",
-                "status",
+                "status", "logs",
                 "get", "validate", "plan", "rehearse", "export", "ssh", "load", "login", "state", "completion", "schema", "man",
                 "report",
                 "version", "init", "doctor", "explain",

@@ -38,7 +38,8 @@ struct Slipway: AsyncParsableCommand {
             CommandGroup(
                 name: "Inspect",
                 subcommands: [
-                    StatusCommand.self, Get.self, Validate.self, Doctor.self, PlanCommand.self, Rehearse.self, ReportCommand.self,
+                    StatusCommand.self, LogsCommand.self, Get.self, Validate.self, Doctor.self, PlanCommand.self, Rehearse.self,
+                    ReportCommand.self,
                 ]),
             CommandGroup(
                 name: "Access", subcommands: [Export.self, SSHCommand.self, Load.self, Login.self, StateCommand.self, Unlock.self]),

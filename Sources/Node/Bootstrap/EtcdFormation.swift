@@ -1,4 +1,5 @@
 public import ClusterModel
+import Templates
 
 /// The formation file for an etcd member's first start, either as an initial member (the only start with cluster state `new`) or when
 /// joining later.
@@ -73,6 +74,18 @@ public enum Etcdctl {
         --cacert=\(NodePaths.authority(.etcd)) --cert=\(NodePaths.etcdClientCertificate).crt \
         --key=\(NodePaths.etcdClientCertificate).key
         """
+
+    /// Returns the script that is on the path as `etcdctl`, and adds those flags for users.
+    static func shortcut(to program: String) -> String {
+        """
+        #!/bin/sh
+        PROGRAM=\(program)
+        ENDPOINT=https://127.0.0.1:\(NodePorts.etcdClient)
+        AUTHORITY=\(NodePaths.authority(.etcd))
+        CLIENT=\(NodePaths.etcdClientCertificate)
+        \(NodeTemplates.etcdctlScript)
+        """
+    }
 
     /// Returns a node script with `ETCDCTL` set to the base command.
     static func calling(_ script: String) -> String { "#!/bin/sh\nETCDCTL=\(command.shellWord)\n" + script }

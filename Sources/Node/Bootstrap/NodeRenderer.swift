@@ -84,11 +84,10 @@ struct NodeRenderer {
     }
 
     /// Adds a wrapper so that users and scripts can call a component's binary by name.
-    mutating func addShortcut(_ program: String, to path: String) {
-        add(
-            NodeFile(
-                "/usr/local/bin/\(program)", mode: 0o755, content: .text("#!/bin/sh\nexec \(path) \"$@\"\n"), effect: .nothing, part: .pool)
-        )
+    mutating func addShortcut(_ program: String, to path: String) { addShortcut(program, script: "#!/bin/sh\nexec \(path) \"$@\"\n") }
+
+    mutating func addShortcut(_ program: String, script: String) {
+        add(NodeFile("/usr/local/bin/\(program)", mode: 0o755, content: .text(script), effect: .nothing, part: .pool))
     }
 
     mutating func addScript(_ name: String, _ text: String, effect: Effect) {

@@ -99,7 +99,7 @@ import Testing
     @Test func everyCommandIsClassified() {
         let readOnly = [
             "status", "report", "version", "get", "validate", "plan", "rehearse", "export", "import", "completion", "schema", "man",
-            "init", "doctor", "explain",
+            "init", "doctor", "explain", "logs",
         ]
         // `SafetyExampleTests` covers `state move`.
         let storeOnly = ["replace", "set", "edit", "state", "unlock"]

@@ -24,7 +24,7 @@ enum CommandLineAdvice {
         (["destroy", "reset"], "", "\(slipway: "delete cluster NAME")"),
         (["list", "ls"], "", "\(slipway: "get clusters")"),
         (["describe", "show"], "", "\(slipway: "status NAME")"),
-        (["logs", "log"], "", logs), (["logs", "log"], "get", logs),
+        (["log"], "", logs), (["logs", "log"], "get", logs),
         (["diff"], "", "a command without --yes shows its changes: \(slipway: "apply -f FILE")"),
         (["kubeconfig"], "", "\(slipway: "export kubeconfig NAME")"), (["kubeconfig"], "get", "\(slipway: "export kubeconfig NAME")"),
         (["node", "nodes", "nodegroup", "nodepool", "machine"], "create", "workers come in pools: \(slipway: "create pool NAME POOL")"),
@@ -32,7 +32,7 @@ enum CommandLineAdvice {
         (["node", "nodes"], "delete", "\(slipway: "delete machine NAME MACHINE")"),
     ]
 
-    private static let logs: Advice = "for Slipway's runs: \(slipway: "get runs NAME"); for the machines' logs: \(slipway: "report NAME")"
+    private static let logs: Advice = "for Slipway's runs: \(slipway: "get runs NAME"); for the machines' logs: \(slipway: "logs NAME")"
 
     /// Advice for other tools' options. An entry applies to every command that has the `equivalent` instead.
     private static let foreignOptions: [(options: Set<String>, equivalent: String, advice: Advice)] = [

@@ -9,7 +9,7 @@ enum DefaultCluster {
     static let variable = "SLIPWAY_CLUSTER"
 
     /// The commands that only read, and so may guess the cluster.
-    private static let readingVerbs: Set<String> = ["get", "validate", "plan", "rehearse", "report", "status"]
+    private static let readingVerbs: Set<String> = ["get", "validate", "plan", "rehearse", "report", "status", "logs"]
 
     /// Returns the name in the variable, or for a command that only reads, that of the store's only cluster.
     /// - Throws: `.usage` if neither applies, or `.notFound` for the status of an empty store.

@@ -44,6 +44,7 @@ extension KubernetesClient {
         let failure = HTTPFailure(try await transport.exchange(request, within: limits.connect))
         // Only the API server's own responses have a reason. A server that demands a client certificate has been reached.
         let isUnreachable = ["ServiceUnavailable", "NotFound"].contains(failure.reason) && !failure.message.contains("remote error")
-        return isUnreachable ? TerminalText.clean(failure.message) : nil
+        // A webhook for all operations also gets this request.
+        return isUnreachable || failure.webhook != nil ? TerminalText.clean(failure.message) : nil
     }
 }

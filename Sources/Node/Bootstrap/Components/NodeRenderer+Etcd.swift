@@ -9,7 +9,10 @@ extension NodeRenderer {
         let address = input.late.address
 
         let binaries = companions.map { NodeBinary.folder(.etcd, $0.etcd) }
-        if let binaries { for tool in ["etcdctl", "etcdutl"] { addShortcut(tool, to: "\(binaries)/\(tool)") } }
+        if let binaries {
+            addShortcut("etcdctl", script: Etcdctl.shortcut(to: "\(binaries)/etcdctl"))
+            addShortcut("etcdutl", to: "\(binaries)/etcdutl")
+        }
         var command = CommandText(NodePaths.script("slipway-etcd-start"), "\(binaries ?? "/usr/bin")/etcd")
         command.flag("name", input.machine)
         command.flag("data-dir", NodePaths.etcdData)

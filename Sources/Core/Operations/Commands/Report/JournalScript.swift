@@ -8,7 +8,7 @@ enum JournalScript {
     static let linesPerSection = 1000
     static let bytesPerSection = 128 << 10
 
-    private static let units = [
+    static let units = [
         "kubelet", "containerd", "etcd", "kube-apiserver", "kube-controller-manager", "kube-scheduler", "kube-proxy",
     ]
 
