@@ -184,6 +184,9 @@ extension MachineDriver {
         var lines: [String] = ["set -eu"] + effects.removals
         if effects.reloadsUnits { lines.append("systemctl daemon-reload") }
         for service in effects.reload { lines.append("systemctl try-reload-or-restart \(service.unit)") }
+        // A unit that was killed while it stopped counts as failed. It isn't restarted, so nothing may wait for it either.
+        let failed = effects.restart.filter { delivery.facts.services[$0] == "failed" }
+        if !failed.isEmpty { lines.append("systemctl reset-failed \(failed.map(\.unit).joined(separator: " "))") }
         // Restart them together and let systemd order them: an API server doesn't stop until the clients that watch it do.
         if !effects.restart.isEmpty { lines.append("\(restart) \(effects.restart.map(\.unit).joined(separator: " "))") }
         for unit in effects.starts { lines.append("systemctl restart \(unit)") }
