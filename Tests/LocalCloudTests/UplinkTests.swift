@@ -22,6 +22,8 @@ extension MachineTests {
                 let machine = try await harness.create(cluster, "a")
                 let fetch = "curl --silent --show-error --max-time 60 http://web.outside.test:8080/page"
                 #expect(try await harness.ssh(cluster, machine, fetch) == FakeInternet.page)
+                let service = "curl --silent --max-time 60 http://10.96.0.7:8080/page || echo refused"
+                #expect(try await harness.ssh(cluster, machine, service) == "refused", "a Service's address leads outside")
                 // Connect as a pod would, from a range that is not routable outside.
                 try await harness.ssh(
                     cluster, machine,
@@ -80,6 +82,7 @@ private struct FakeInternet {
             input: """
                 link set lo up
                 address add 198.51.100.7/32 dev lo
+                address add 10.96.0.7/32 dev lo
 
                 """, doing: "creating the outside namespace")
         try FileManager.default.createDirectory(atPath: configuration, withIntermediateDirectories: true)
@@ -129,7 +132,7 @@ private struct FakeInternet {
                 server.sendto(question[:2] + flags + counts + question[12:end] + answer, sender)
 
         threading.Thread(target=resolve, daemon=True).start()
-        pages = http.server.ThreadingHTTPServer(("198.51.100.7", 8080), Page)
+        pages = http.server.ThreadingHTTPServer(("", 8080), Page)
         print("serving", flush=True)
         pages.serve_forever()
         """

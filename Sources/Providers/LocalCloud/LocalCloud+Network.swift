@@ -102,7 +102,9 @@ extension LocalCloud {
         let uplink = Uplink(names: names, outside: outside)
         guard try await LocalNetwork.link(Uplink.link, in: names.namespace) == nil || network.egress != true else { return }
         try await uplink.stop()
-        if network.egress == true { try await uplink.start(log: "\(records.cluster(network.identity.uid))/uplink.log") }
+        if network.egress == true {
+            try await uplink.start(log: "\(records.cluster(network.identity.uid))/uplink.log", serviceCIDR: network.serviceCIDR)
+        }
     }
 
     /// Returns the recorded network with the request's tags, or records a new one with a free range. The caller must hold the host's lock.

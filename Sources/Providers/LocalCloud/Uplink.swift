@@ -42,13 +42,20 @@ struct Uplink: Sendable {
     }
 
     /// Starts the program and waits until its link is up.
-    func start(log: String) async throws {
+    func start(log: String, serviceCIDR: IPv4CIDR) async throws {
         let doing = "setting up the cluster's internet access"
-        // Masquerade outgoing traffic, since the program knows only its link's address. Do it first: the link marks the setup as complete.
-        let rule = ["POSTROUTING", "-o", Self.link, "-j", "MASQUERADE"]
-        let iptables = ["netns", "exec", names.namespace, "iptables", "-w", "-t", "nat"]
-        if try await !Tool.attempt("ip", iptables + ["-C"] + rule).succeeded {
-            try await Tool.output("ip", iptables + ["-A"] + rule, doing: doing)
+        // The rules come first, because the link marks the setup as complete.
+        let rules = [
+            // The program knows only its link's address.
+            ("nat", ["POSTROUTING", "-o", Self.link, "-j", "MASQUERADE"]),
+            // Until kube-proxy has written its rules, a connection to a Service would go out to whoever has that address.
+            ("filter", ["FORWARD", "-o", Self.link, "-d", "\(serviceCIDR)", "-j", "REJECT"]),
+        ]
+        for (table, rule) in rules {
+            let iptables = ["netns", "exec", names.namespace, "iptables", "-w", "-t", table]
+            if try await !Tool.attempt("ip", iptables + ["-C"] + rule).succeeded {
+                try await Tool.output("ip", iptables + ["-I"] + rule, doing: doing)
+            }
         }
         let command =
             (outside.map { ["ip", "netns", "exec", $0] } ?? [])
