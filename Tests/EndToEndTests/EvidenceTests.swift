@@ -97,7 +97,14 @@ struct EvidenceTests {
                 try await webhook.configure(rule: rule, selector: selector)
                 try await scene.expectHealthy()
             }
+            try await webhook.configure(rule: PolicyWebhook.everything)
+            let drop = "OUTPUT -p tcp --dport 8443 -j DROP"
+            try await scene.on(scene.controlPlane, "iptables -w -I \(drop)")
+            let report = try await scene.store.validate(Scene.name)
+            try await scene.on(scene.controlPlane, "iptables -w -D \(drop)")
+            try check(report.text.contains(PolicyWebhook.name) && !report.text.contains("didn't finish"), "validate says:\(report.text)")
             try await webhook.remove()
+            try await scene.expectHealthy()
 
             let node = try await scene.kubectl("get pods --namespace policy -o 'jsonpath={.items[0].spec.nodeName}'")
             try await scene.on(node, "iptables -w -t nat -F CNI-HOSTPORT-DNAT")
@@ -202,15 +209,28 @@ struct EvidenceTests {
                 "rm -r $(dirname $(dirname $(dirname $(ls /var/lib/containerd/*/snapshots/*/fs/bin/busybox | sort -V | tail -n 1))))")
             try await scene.kubectl("delete pods --selector app=idle --field-selector spec.nodeName=\(scene.worker)")
             let remedy = try await scene.expectProblem("node/\(scene.worker): it keeps failing to create the containers")
-            try await scene.follow(remedy.replacing(/; otherwise.*/, with: ""), running: "slipway ssh", "slipway update")
-            try await scene.kubectl("rollout status deployment/idle --timeout 3m")
-
             _ = try await until(within: .seconds(180), "the typos have failed for long enough to count") { () -> Bool? in
                 let counts = try await scene.kubectl("get events --field-selector reason=FailedCreatePodSandBox -o 'jsonpath={..count}'")
                 return counts.split(separator: " ").compactMap { Int($0) }.contains { $0 >= 6 } ? true : nil
             }
-            try await scene.store.expectHealthy(Scene.name)
+            let report = try await scene.store.validate(Scene.name)
+            try check(report.problems.count == 1, "validate says:\(report.text)")
+            try await scene.follow(remedy, running: "slipway rolling-update")
+            try await scene.kubectl("rollout status deployment/idle --timeout 3m")
+            try await scene.expectHealthy()
             try await scene.kubectl("delete pods --selector typo=yes --wait=false")
+        }
+    }
+
+    @Test func updateStartsAFailedServiceWhoseUnitIsDamaged() async throws {
+        try await withScene { scene in
+            let unit = "/etc/systemd/system/kube-scheduler.service"
+            try await scene.on(
+                scene.controlPlane,
+                "systemctl kill --signal STOP kube-scheduler; systemctl stop --no-block kube-scheduler; sleep 1; "
+                    + "systemctl kill --signal KILL kube-scheduler; sleep 1; systemctl is-failed kube-scheduler && echo >>\(unit)")
+            try await scene.store.slipway("update", "cluster", Scene.name, "--yes").expect(0)
+            try await scene.expectHealthy()
         }
     }
 

@@ -299,7 +299,7 @@ import Testing
             "remove its line from the spec", #"? "slipway delete cluster \(cluster.name) -f FILE"#,
             "or delete the cluster with --forget-machines", "or leave them as they are: slipway delete cluster",
         ],
-        "it needs real machines, and EvidenceTests follows it": ["is damaged, remove that: ", "then remove that object by its key"],
+        "it needs real machines, and EvidenceTests follows it": ["then remove that object by its key"],
         "it is the last resort for a webhook, which EvidenceTests also deletes": ["or delete its configuration with kubectl"],
         "DeadHostTests follows it": [", so then restore it from", "your hands: slipway rotate cluster"],
         "it is a precaution, and DeadHostTests rotates the keys of such a cluster": [

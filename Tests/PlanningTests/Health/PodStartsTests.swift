@@ -69,6 +69,12 @@ import Testing
         #expect(blamed() == ["a"])
     }
 
+    @Test mutating func deletedRuntimeClassDoesNotBlameTheNode() {
+        run("web", on: "b")
+        fail("web", ["runtimeClassName": "gone"])
+        #expect(blamed() == [])
+    }
+
     @Test mutating func newRevisionIsNotComparedWithTheOldOne() {
         fail("db", ["limits": "memory=512"])
         run("db", on: "b")

@@ -21,8 +21,12 @@ extension KubernetesClient {
                 let request = APIRequest(
                     .post, "/apis/authorization.k8s.io/v1/subjectaccessreviews",
                     body: .init(type: "application/json", bytes: try review.canonicalBytes()))
-                let isAllowed = try await send(request).decoded(JSONValue.self)["status"]?["allowed"] == true
-                return isAllowed ? nil : "\(user) may not \(verb) \(resource)"
+                do {
+                    let isAllowed = try await send(request).decoded(JSONValue.self)["status"]?["allowed"] == true
+                    return isAllowed ? nil : "\(user) may not \(verb) \(resource)"
+                } catch KubernetesAPIError.refused(let failure) where failure.webhook != nil {
+                    return TerminalText.clean(failure.message)
+                }
             }
             return (200...299).contains(answer.status) ? nil : TerminalText.clean(HTTPFailure(answer).message)
         } catch KubernetesAPIError.timedOut {

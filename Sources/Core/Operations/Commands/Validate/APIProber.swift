@@ -12,7 +12,7 @@ struct APIProber: Sendable {
     private typealias Test = @Sendable () async throws -> @Sendable (inout Probes.API) -> Void
 
     func basics(kubelets: [String], includesScheduling: Bool) async throws -> Probes.API {
-        try await results(of: [kubeletTest(kubelets)] + (includesScheduling ? schedulingTests : []))
+        try await results(of: [kubeletTest(kubelets)] + (includesScheduling ? schedulingTests + schedulingPermissionTests : []))
     }
 
     func everything(
@@ -37,7 +37,21 @@ struct APIProber: Sendable {
         let permissions =
             ["deployment", "daemon-set", "statefulset", "job", "endpointslice"].map(permissionTest(controller:))
             + [permissionTest(.proxy, user: "system:kube-proxy", resource: "services")]
-        return try await results(of: [kubeletTest(kubelets)] + schedulingTests + permissions + more)
+        return try await results(
+            of: [reviewTests([kubeletTest(kubelets)] + schedulingPermissionTests + permissions)] + schedulingTests + more)
+    }
+
+    /// Runs tests that need access reviews, as each request to a kubelet does. A webhook on every kind gets those too, and if it hangs,
+    /// they would take all of the client's connections. So one review goes first.
+    private func reviewTests(_ tests: [Test]) -> Test {
+        {
+            let refusal = try await access.probe(.authorize(user: "system:kube-scheduler", verb: "watch", resource: "pods"))
+            if let refusal, let webhook = APIProbeRequest.uncallableWebhook(in: refusal) {
+                return { $0.webhookFailures[webhook] = refusal }
+            }
+            let changes = try await tests.concurrentMap { try await $0() }
+            return { api in for change in changes { change(&api) } }
+        }
     }
 
     func namespacesWithNetworkPolicies() async throws -> Set<String> {
@@ -91,18 +105,22 @@ struct APIProber: Sendable {
             let refusal = try await access.probe(.createPod(TestObjects.dryRunPod))
             return { $0.podRefusal = refusal }
         }
-        let permissions = [
+        return leases + [admission]
+    }
+
+    private var schedulingPermissionTests: [Test] {
+        [
             permissionTest(.scheduler, user: "system:kube-scheduler"),
-            permissionTest(.controllerManager, user: "system:kube-controller-manager"),
-            permissionTest(controller: "replicaset"),
+            permissionTest(.controllerManager, user: "system:kube-controller-manager"), permissionTest(controller: "replicaset"),
         ]
-        return leases + permissions + [admission]
     }
 
     /// A component that has lost its cluster role stays healthy, and keeps its lease, which another role allows.
     private func permissionTest(_ service: NodeService, user: String, resource: String = "pods") -> Test {
         {
             let denial = try await access.probe(.authorize(user: user, verb: "watch", resource: resource))
+            // The dry run of a pod reports such a webhook.
+            guard denial.flatMap(APIProbeRequest.uncallableWebhook) == nil else { return { _ in } }
             return { $0.missingPermissions[service] = $0.missingPermissions[service] ?? denial }
         }
     }

@@ -21,7 +21,8 @@ struct ExtensionProber: Sendable {
             let resources = try await unreadable.value
             return { api in
                 (api.webhooks, api.deadWebhooks, api.unreadableResources) = (webhooks, dead, resources)
-                (api.webhookFailures, api.untestedWebhooks) = (failures, untested)
+                api.webhookFailures.merge(failures) { $1 }
+                api.untestedWebhooks = untested
             }
         }
     }

@@ -50,7 +50,9 @@ public enum PodStarts {
         for pod in pods where pod.isServing { working[Owner(pod), default: []].insert(pod.node ?? "") }
         return Dictionary(grouping: all, by: \.node).sorted { $0.key < $1.key }.compactMap { node, failures in
             let alike = Dictionary(grouping: failures, by: \.gist).sorted { $0.key < $1.key }.map(\.value)
-            return failures.first { working[Owner($0.pod)]?.contains { $0 != node } == true }
+            // A RuntimeClass may have been deleted since the other pods started.
+            let comparable = failures.filter { $0.pod.details?.sandboxSettings?["runtimeClassName"] == nil }
+            return comparable.first { working[Owner($0.pod)]?.contains { $0 != node } == true }
                 ?? alike.first(where: haveNothingInCommon)?.first
         }
     }

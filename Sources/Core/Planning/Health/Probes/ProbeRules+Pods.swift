@@ -22,10 +22,9 @@ extension ProbeRules {
         func log(of unit: NodeService) -> Advice {
             "read \(unit.rawValue)'s log: \(ssh(failure.node, "journalctl -u \(unit.rawValue) -n 50"))"
         }
-        if let image = failure.pod.details?.uncreatedImage {
-            let removal: ShellCommand = "ctr --namespace k8s.io images rm --sync \(Self.fullName(of: image))"
-            return "if its copy of the image is damaged, remove that: \(ssh(failure.node, removal)); "
-                + "then restore loaded images: \(slipway: "update cluster \(state.name) --yes"); otherwise \(log(of: .containerd))"
+        if failure.stage == .container {
+            let replacement = state.machines[failure.node].flatMap(state.replacementAdvice)
+            return "\(log(of: .containerd))\(replacement, after: "; if its images are damaged, ")"
         }
         let plugin = failure.message.firstMatch(of: /plugin type="([^"]+)"/).map { String($0.1) }
         if state.desired.spec.network.connectsPods, !["bridge", "portmap", "loopback"].contains(plugin ?? "bridge") {
@@ -34,14 +33,6 @@ extension ProbeRules {
         }
         // Any other error arose in kubelet, before it called the runtime.
         return log(of: failure.stage == .sandbox && failure.message.contains("rpc error") ? .containerd : .kubelet)
-    }
-
-    /// Returns the name under which containerd stores an image.
-    private static func fullName(of image: String) -> String {
-        let parts = image.split(separator: "/")
-        let hasRegistry = parts.count > 1 && (parts[0] == "localhost" || parts[0].contains { ".:".contains($0) })
-        let prefix = hasRegistry ? "" : parts.count > 1 ? "docker.io/" : "docker.io/library/"
-        return prefix + image + (parts.last?.contains(":") == true ? "" : ":latest")
     }
 
     /// One problem for each node on which ready pods have the same address. Other pods may still show an address that they have lost.
