@@ -224,11 +224,14 @@ struct EvidenceTests {
 
     @Test func updateStartsAFailedServiceWhoseUnitIsDamaged() async throws {
         try await withScene { scene in
-            let unit = "/etc/systemd/system/kube-scheduler.service"
-            try await scene.on(
-                scene.controlPlane,
-                "systemctl kill --signal STOP kube-scheduler; systemctl stop --no-block kube-scheduler; sleep 1; "
-                    + "systemctl kill --signal KILL kube-scheduler; sleep 1; systemctl is-failed kube-scheduler && echo >>\(unit)")
+            let script = """
+                set -e
+                sed -i 's/^Restart=.*/Restart=no/' /etc/systemd/system/kube-scheduler.service
+                systemctl daemon-reload
+                systemctl kill --kill-whom main --signal KILL kube-scheduler
+                until systemctl is-failed kube-scheduler; do sleep 0.1; done
+                """
+            try await scene.on(scene.controlPlane, script)
             try await scene.store.slipway("update", "cluster", Scene.name, "--yes").expect(0)
             try await scene.expectHealthy()
         }
