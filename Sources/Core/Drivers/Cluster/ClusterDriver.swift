@@ -308,10 +308,9 @@ public struct ClusterDriver: Driver {
         if let node = try await observe(for: Self.readyTimeout, what, name, cluster: cluster, context: context, until: condition) {
             return node
         }
-        throw SlipwayError(
-            .failed, doing: "waiting for the node to be \(what)", cause: "timed out after \(ClusterDriver.readyTimeout)",
-            hint: state.log(of: .kubelet, on: name),
-            log: await machines.unitLog(.kubelet, on: name, state: state))
+        throw await machines.failure(
+            of: .kubelet, on: name, state: state, doing: "waiting for the node to be \(what)",
+            cause: "timed out after \(ClusterDriver.readyTimeout)")
     }
 
     /// Polls the node until it meets the condition. Returns nil on timeout.

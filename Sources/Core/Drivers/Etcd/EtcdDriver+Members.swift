@@ -211,10 +211,9 @@ extension EtcdDriver {
             return nil
         }
         guard done == nil else { return }
-        throw SlipwayError(
-            .failed, doing: doing, cause: "etcd refused it for \(Self.timeout)" + (lines.last.map { ": \($0)" } ?? ""),
-            hint: state.log(of: .etcd, on: voter), log: await login.unitLog(.etcd, on: voter, state: state)
-        )
+        throw await login.failure(
+            of: .etcd, on: voter, state: state, doing: doing,
+            cause: "etcd refused it for \(Self.timeout)" + (lines.last.map { ": \($0)" } ?? ""))
     }
 
     /// Extracts the message from etcdctl's output, which is JSON or `Error: ...`.

@@ -40,11 +40,9 @@ struct ServiceStart {
             try await endpoint.endpointRoutes(state.identity, to: machine) ? nil : "waiting for the API endpoint to route to the machine"
         }
         guard !isRouted else { return }
-        throw SlipwayError(
-            .failed, doing: "joining the API's endpoint",
-            cause: "the endpoint did not route to the machine within \(Self.endpointTimeout)",
-            hint: state.log(of: .apiserver, on: machine),
-            log: await login.unitLog(.apiserver, on: machine, state: state))
+        throw await login.failure(
+            of: .apiserver, on: machine, state: state, doing: "joining the API's endpoint",
+            cause: "the endpoint did not route to the machine within \(Self.endpointTimeout)")
     }
 
     private func startUnits(_ services: [NodeService], on machine: String, state: ClusterState, context: StepContext) async throws {

@@ -9,7 +9,7 @@ struct LastingWarnings {
     let state: ClusterState
     let spec: ClusterSpec
     let secrets: ClusterSecrets?
-    /// What was last seen of the removed hosts, by machine name.
+    /// The condition of each removed host when Slipway last checked it, by machine name.
     let conditions: [String: HostCondition]?
     let context: OperationContext
 

@@ -25,7 +25,7 @@ public struct KeeperObservation: Sendable, Equatable {
         var needsAdmission = false
         /// Whether a control plane machine accepts logins, but doesn't take part in etcd. Its node may still be ready.
         var lacksEtcd = false
-        /// The same for its API server.
+        /// Whether a control plane machine accepts logins, but its API server's unit isn't active.
         var lacksAPI = false
         /// Whether the user has exempted the node from repair.
         var isExempt = false

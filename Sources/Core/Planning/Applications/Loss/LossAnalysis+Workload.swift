@@ -39,7 +39,7 @@ extension LossAnalysis {
         var preemptor: Int?
     }
 
-    /// What Kubernetes does with the pods of the lost nodes, before the scheduler has its turn.
+    /// The result of evicting the pods of the lost nodes, before any replacement is scheduled.
     struct Evictions {
         var fates: [Fate] = []
         var requests: [Rescheduler.Request] = []

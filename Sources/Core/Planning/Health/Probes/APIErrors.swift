@@ -1,6 +1,7 @@
 import Bootstrap
 
-/// What the API servers have failed to do since they started. Their counters have no times, so each entry only says what to try again.
+/// The failures that the API servers have counted since they started. The counters have no timestamps, so an entry may be out of date:
+/// it only tells `validate` which request to test.
 public struct APIErrors: Sendable, Equatable {
     private static let rejections = "apiserver_admission_webhook_rejection_count"
     private static let requests = "apiserver_admission_webhook_request_total"
