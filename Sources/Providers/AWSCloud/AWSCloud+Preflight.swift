@@ -4,7 +4,7 @@ public import ClusterModel
 
 extension AWSCloud {
     public func checkSetup(for spec: Cluster) async throws {
-        try await at(Address(.cluster, spec.name), doing: "checking what AWS has to offer") {
+        try await at(Address(.cluster, spec.name), doing: "checking the spec against the AWS account") {
             let kinds = spec.spec.machineKinds
             // This is the first call, so invalid credentials are reported before anything else.
             let zones = try await zoneStates()
@@ -35,7 +35,7 @@ extension AWSCloud {
             if problems.isEmpty, hasZones { problems = try await quotaProblems(spec, listSizes: listSizes) }
             guard problems.isEmpty else {
                 throw SlipwayError(
-                    .refused, doing: "checking what AWS has to offer", cause: problems.joined(separator: "; "),
+                    .refused, doing: "checking the spec against the AWS account", cause: problems.joined(separator: "; "),
                     hint: "change the spec, or have it made available to the account (quotas: AWS' console, Service Quotas)")
             }
         }

@@ -29,7 +29,7 @@ public final class AWSCloud: CloudWithDefaults, LoadBalancerService, VolumeServi
         var instances: [String: [String: String]] = [:]
         /// The last result of `observe`, by cluster uid. Used only to review a deletion; anything that makes changes reads again.
         var observed: [String: AWSInventory] = [:]
-        /// What controllers had created at the time of that result, once it has been read.
+        /// The resources that controllers had created at the time of that result, once it has been read.
         var leftovers: [String: Leftovers] = [:]
         /// Briefly cached healthy instances, by target group.
         var healthy: [String: (asked: Date, instances: Set<String>)] = [:]

@@ -17,7 +17,7 @@ struct AWSSubject: CatalogSubject {
     private let own: MockedCloud
     private let other: MockedCloud
     private let transport: UnreliableTransport
-    /// What the account has without any cluster.
+    /// The resources that the account has without any cluster.
     private let defaults: Set<String>
 
     static func with(_ body: (AWSSubject) async throws -> Void) async throws {

@@ -4,7 +4,7 @@ import ProviderContract
 import TestSupport
 import Testing
 
-/// What only Hetzner Cloud has, through whole commands on its mock.
+/// Tests the features that only Hetzner Cloud has, through whole commands on its mock.
 @Suite struct HetznerCommandTests {
     private static let balanced = "{provider: hetzner, hetzner: {apiLoadBalancer: true, dnsName: api.example.com}}"
 

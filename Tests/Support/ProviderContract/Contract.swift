@@ -72,8 +72,10 @@ public struct Contract {
         try await run("backup cluster demo")
         let before = try await machines()
         let remedy = try await subject.begin(situation)
-        let update = try await run("update cluster demo --yes")
-        #expect(update.text.contains("new machines that need it will fail"), "\(update.text)")
+        for command in ["plan cluster demo", "update cluster demo --yes"] {
+            let outcome = try await run(command)
+            #expect(outcome.text.contains("new machines that need it will fail"), "\(command): \(outcome.text)")
+        }
         for verb in ["stop", "start", "restore"] { try await run("\(verb) cluster demo --yes") }
         try await run("validate cluster demo")
 

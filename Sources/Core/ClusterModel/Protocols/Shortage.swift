@@ -1,4 +1,4 @@
-/// What a cloud has to offer so that a machine can be created.
+/// The instance type, zone and image that a cloud must offer to create a machine.
 public struct MachineKind: Sendable, Hashable {
     public var instanceType: String
     public var zone: String

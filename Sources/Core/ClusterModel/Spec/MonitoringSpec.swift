@@ -1,4 +1,4 @@
-/// What the cluster offers to a monitoring system that runs in it.
+/// The settings for a monitoring system that runs in the cluster.
 public struct MonitoringSpec: Codable, Sendable, Hashable {
     /// Whether pods can scrape etcd, the scheduler, the controller manager and kube-proxy.
     public var controlPlane = false

@@ -15,7 +15,7 @@ extension ClusterSession {
         }
         guard !off.isEmpty else { return }
         let former = (reviewed.seen?.cloud.machines ?? []).filter { off.contains($0.name) && failed.contains($0.name) }
-        let types = Dictionary(former.map { ($0.name, $0.instanceType) }) { first, _ in first }
+        let types = former.keyed(by: \.name).mapValues(\.instanceType)
         let names = off.sorted().joined(separator: ", ")
         context.say("the resize failed: starting \(names) again")
         do {

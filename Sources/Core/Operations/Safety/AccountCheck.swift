@@ -43,7 +43,7 @@ extension Cloud {
 }
 
 extension CloudTraits {
-    /// What to do about a cluster that the cloud doesn't show.
+    /// The advice for a cluster that the cloud doesn't show.
     var credentialsHint: String {
         credentialVariables.first.map { "set \($0) to a token of the cluster's project" }
             ?? "use the credentials or the host that it was created with"

@@ -12,7 +12,7 @@ struct CloudReview {
 
     /// Returns nil if the cloud has no objection.
     func verdict() async throws -> Verdict? {
-        let types = Dictionary(seen.machines.filter { $0.status != .terminated }.map { ($0.name, $0.instanceType) }) { first, _ in first }
+        let types = seen.machines.filter { $0.status != .terminated }.keyed(by: \.name).mapValues(\.instanceType)
         // An interrupted run may have done part of this already.
         let created = plan.newMachines.filter { types[$0.name] == nil }
         let resized = plan.resizedMachines(of: state).filter { types[$0.name] != $0.instanceType }

@@ -82,7 +82,7 @@ public struct ReadLogs: Sendable {
     /// A machine's external address may have changed. If the cloud doesn't answer, the recorded ones are still worth trying.
     private func located(_ state: ClusterState, _ clients: ClusterClients) async -> ClusterState {
         guard state.machines.values.contains(where: { $0.accessAddress != nil && $0.host == nil }) else { return state }
-        return (try? await RunContext.waiting { try await clients.infrastructure.cloud.observe(state.identity) }).map(state.refreshed)
+        return (try? await RunContext.waiting { try await clients.infrastructure.cloud.observe(stored: state) }).map(state.refreshed)
             ?? state
     }
 
