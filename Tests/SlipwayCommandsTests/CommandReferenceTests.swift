@@ -15,6 +15,11 @@ import Testing
         "--delete-manifest-data", "--force-drain", "--skip-pod-wait",
     ]
 
+    /// The options that nearly every command has together.
+    private static let storeFlags = ["--state", "--key-file", "--passphrase-file", "--kms-key", "--timeout", "--log-level"]
+    /// The argument that the usage line explains by itself.
+    private static let nameRow = "| `<name>` | The cluster's name. |"
+
     @Test func referenceMatchesTheHelp() throws {
         let text = try Self.reference()
         let folder = GoldenFolder(url: Manual.root.appending(path: "docs/reference"))
@@ -33,26 +38,31 @@ import Testing
             "| command | purpose |", "|---|---|",
         ]
         lines += pages.map { "| [\(title($0))](#\(title($0).replacing(" ", with: "-"))) | \(cell($0.command.configuration.abstract)) |" }
-        lines += ["", "## Common options", ""] + header + shared.sorted()
+        lines += ["", "## Common options", "", "The store options are \(list(storeFlags)).", ""] + header + shared.sorted()
         lines += ["", "## Drain options", ""] + header + drain
         for page in pages {
             let configuration = page.command.configuration
             let usage = configuration.usage ?? "\(page.path.joined(separator: " ")) [options]"
             let text = [usage, configuration.discussion].filter { !$0.isEmpty }.joined(separator: "\n\n")
             lines += ["", "## \(title(page))", "", cell(configuration.abstract), "", "```text", text, "```"]
-            var own = page.options.map(row).filter { !shared.contains($0) }
+            var own = page.options.map(row).filter { !shared.contains($0) && $0 != nameRow }
             let drains = drain.allSatisfy { own.contains($0) }
             if drains { own.removeAll { drain.contains($0) } }
             if !own.isEmpty { lines += [""] + header + own }
             if drains { lines += ["", "Also accepts the [drain options](#drain-options)."] }
-            let common = page.options.filter { shared.contains(row($0)) }.compactMap { $0.flags.first { $0.hasPrefix("--") } }
+            var common = page.options.filter { shared.contains(row($0)) }.compactMap { $0.flags.first { $0.hasPrefix("--") } }
                 .filter { !["--help", "--version"].contains($0) }
-            if !common.isEmpty { lines += ["", "[Common options](#common-options): \(common.map { "`\($0)`" }.joined(separator: ", "))"] }
+            let opensStore = storeFlags.allSatisfy { common.contains($0) }
+            if opensStore { common.removeAll { storeFlags.contains($0) } }
+            let accepted = [opensStore ? "store options" : "", list(common)].filter { !$0.isEmpty }
+            if !accepted.isEmpty { lines += ["", "[Common options](#common-options): \(accepted.joined(separator: ", "))"] }
         }
         return lines.joined(separator: "\n") + "\n"
     }
 
     private static let header = ["| option | meaning |", "|---|---|"]
+
+    private static func list(_ flags: [String]) -> String { flags.map { "`\($0)`" }.joined(separator: ", ") }
 
     private static func title(_ page: ManPage) -> String { page.path.dropFirst().joined(separator: " ") }
 
