@@ -15,7 +15,7 @@ import Testing
         let startingPoint = try await Harness.startingPoint(of: scenario)
         let wanted = try await Harness.baseline(of: scenario).wanted
         let share = scenario.action == .roll ? 0.1 : 0.2
-        let runs = try await concurrently(1...scenario.times(6, daily: 2, roll: 1)) { seed in
+        let runs = try await concurrently(1...scenario.times(6, daily: 1, roll: 1)) { seed in
             let conditions = Conditions(seed: UInt64(seed), faults: .evenly(share))
             return try await runsUntilDone(scenario, startingPoint, conditions, wanted: wanted, "seed \(seed)")
         }

@@ -20,9 +20,8 @@ struct Scenario: Sendable, CustomStringConvertible {
     /// Whether the cluster has one control plane node both before and after.
     var isSmall: Bool { wanted.spec.controlPlane.count == 1 && before?.spec.controlPlane.count ?? 1 == 1 }
 
-    /// The standard scenarios. Rolls are slow, and those of pools hardly depend on the size of the control plane, so the daily run skips
-    /// them for three nodes.
-    static let tried = all(controlPlane: 1) + all(controlPlane: 3).filter { TestDepth.isLong || $0.action != .roll || $0.rollsControlPlane }
+    /// The standard scenarios. Changes to pools hardly depend on the size of the control plane, so the daily run skips them for three nodes.
+    static let tried = all(controlPlane: 1) + all(controlPlane: 3).filter { TestDepth.isLong || $0.changesControlPlane }
 
     /// Scenarios on a cloud that has its own API endpoint, and whose machines generate their own host keys.
     static let onCloud: [Scenario] = [
@@ -145,6 +144,8 @@ struct Scenario: Sendable, CustomStringConvertible {
     private var rollsPools: Bool { action == .roll && wanted.spec.pools.first?.update.strategy == .replace && !rollsControlPlane }
 
     private var rollsControlPlane: Bool { wanted.spec.controlPlane.instanceType != before?.spec.controlPlane.instanceType }
+
+    private var changesControlPlane: Bool { action == .delete || wanted.spec.controlPlane != before?.spec.controlPlane }
 
     /// Returns how often to try something. The daily run tries less often than the long one, and rolls least of all.
     func times(_ number: Int, daily: Int? = nil, roll: Int) -> Int {

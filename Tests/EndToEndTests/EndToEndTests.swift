@@ -452,7 +452,7 @@ struct EndToEndTests {
         }
     }
 
-    @Test("rotating the CAs and the encryption key invalidates old credentials")
+    @Test("rotating the CAs and the encryption key invalidates old credentials", .tier(.long))
     func rotationInvalidatesOldCredentials() async throws {
         try await withHarness { harness in
             let sharedCluster = try await harness.sharedCluster()
@@ -729,7 +729,7 @@ struct EndToEndTests {
         }
     }
 
-    @Test("clusters with the same name in two stores are isolated; one with a dead machine and a dead API can be deleted")
+    @Test("clusters with the same name in two stores are isolated; one with a dead machine and a dead API can be deleted", .tier(.long))
     func sameNameClustersAreIsolated() async throws {
         try await withHarness { harness in
             let sharedCluster = try await harness.sharedCluster()

@@ -8,10 +8,10 @@ import Testing
 /// The main scenario on existing hosts: behind a jump host, on two networks, with sudo and a firewall.
 @Suite("HostsClusterTests", .tier(.sampled), .serialized, .harness("hosts"), .needsMachines)
 struct HostsClusterTests {
-    /// The control plane at the create. In regular runs it grows to three hosts later, and `AWSClusterTests` creates three nodes at once.
+    /// The daily run has one control plane host, because `AWSClusterTests` creates three nodes at once.
     private static let controlPlane: [HostsMock.Host] = TestDepth.isLong ? HostsMock.Host.controlPlane : [.cp1]
 
-    @Test("hosts are checked and claimed, three run etcd, one is released without a failed request, and all end up unchanged")
+    @Test("hosts are checked and claimed, one is released without a failed request, and all end up unchanged")
     func clusterLifecycleLeavesHostsUnchanged() async throws {
         try await withHarness { harness in
             try await HostsMock.with(harness) { mock in
@@ -37,17 +37,29 @@ struct HostsClusterTests {
                 try await expectPodNetworkWatched(cluster, at: machine)
                 try await expectOwnUnitsRepaired(cluster)
                 try await cluster.slipway("validate", "cluster", cluster.name, "--wait", "2m").expect(0)
-                if !TestDepth.isLong { try await cluster.expectControlPlaneGrows(workers: [.w1, .w2], spares: [.w3]) }
                 // The kernel's WireGuard does this, and the release has to undo it.
                 try await mock.on(.w1, "sysctl -qw net.ipv4.conf.all.send_redirects=0")
 
-                try cluster.writeSpec(workers: [.w2, .w3])
+                try writeSpec(of: cluster, workers: [.w2, .w3])
                 try await traffic.expectNoFailure(through: .w2) { _ = try await cluster.update().expect(0) }
-                try await cluster.expectHealthy(workers: [.w2, .w3])
+                try await cluster.expectHealthy(controlPlane: Self.controlPlane, workers: [.w2, .w3])
                 try await found.expectUnchanged([.w1])
 
                 try await cluster.slipway("delete", "cluster", cluster.name, "--yes").expect(0)
                 try await found.expectUnchanged(mock.hosts)
+            }
+        }
+    }
+
+    @Test("the control plane grows from one host to three while the API keeps answering", .tier(.long))
+    func controlPlaneGrows() async throws {
+        try await withHarness { harness in
+            try await HostsMock.with(harness, hosts: HostsMock.Host.controlPlane + [.w1]) { mock in
+                let cluster = HostsCluster(mock: mock)
+                try cluster.writeSpec(controlPlane: [.cp1], workers: [.w1], count: 1, controlPlaneCount: 1)
+                try await cluster.slipway("create", "cluster", cluster.name, "-f", cluster.specFile, "--yes").expect(0)
+                try await cluster.expectControlPlaneGrows(workers: [.w1], spares: [])
+                try await cluster.slipway("delete", "cluster", cluster.name, "--yes").expect(0)
             }
         }
     }

@@ -11,10 +11,10 @@ struct RigTests {
         "type-too-small", "suggested-count", "members-in-two-pools", "strict-spread", "rerun-keeps-the-quorum",
         "pod-fits-only-during-the-surge", "compressed-lists", "single-replica", "image-is-gone",
     ]
-    private static let chartStories = [
-        "same-as-helm", "adopt-and-let-go", "killed-helm", "broken-release", "release-loses-nothing", "move-from-manifests",
-        "manifests-use-a-release", "failed-install-without-data", "rendered-keeps-passwords", "rendered-keeps-fields",
-        "rejection-fails-the-plan",
+    private static let dailyChartStories = ["same-as-helm", "release-loses-nothing", "rendered-keeps-passwords"]
+    private static let otherChartStories = [
+        "adopt-and-let-go", "killed-helm", "broken-release", "move-from-manifests", "manifests-use-a-release",
+        "failed-install-without-data", "rendered-keeps-fields", "rejection-fails-the-plan",
     ]
 
     @Test("rolls keep applications available, or say beforehand that they won't")
@@ -29,7 +29,7 @@ struct RigTests {
 
     @Test("charts give the same objects as with Helm alone, and lose no data")
     func helmChartIsInstalledAsByHelm() async throws {
-        try await run(["--speed", "4"] + Self.chartStories)
+        try await run(["--speed", "4"] + Self.dailyChartStories + (TestDepth.isLong ? Self.otherChartStories : []))
     }
 
     private func run(_ trials: [String]) async throws {

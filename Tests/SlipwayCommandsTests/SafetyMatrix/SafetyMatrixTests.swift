@@ -60,10 +60,10 @@ import Testing
         }
     }
 
-    /// A third of the commands in each situation and with each change. The cases that a rule depends on are all kept: stale stores, a broken
+    /// A fifth of the commands in each situation and with each change. The cases that a rule depends on are all kept: stale stores, a broken
     /// machine beside other work, and the commands that replace a broken machine.
     private static var daily: [MatrixCase] {
-        TestDepth.sample(systematic, oneIn: 3) { item in
+        TestDepth.sample(systematic, oneIn: 5) { item in
             let isHealthy = item.situation == .healthy
             let replaces = [.rollMachine, .serve].contains(item.command) && item.change == .none
             let isKept = item.situation.isStale || replaces || isHealthy == (item.change == .none)
