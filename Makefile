@@ -1,7 +1,7 @@
 # The one entry point for people. The work itself is in scripts/.
 
 .DEFAULT_GOAL := help
-.PHONY: help install dist image container package release man build assets demo check test test-unit test-long test-aws test-hetzner test-current bench lint golden clean
+.PHONY: help install dist image container package release man build assets demo check test test-unit test-long test-aws test-hetzner test-current bench lint golden pictures clean
 MAKEFLAGS += --no-print-directory
 PREFIX ?= /usr/local
 
@@ -41,7 +41,7 @@ package: ## build a Debian package, for Debian 12 and 13; prints its path last
 	@scripts/setup build
 	@scripts/packaging/package
 
-release: ## draft a GitHub release from the files in artifacts (TAG=v0.2.0)
+release: ## draft a GitHub release from the files in artifacts (TAG=v0.3.0)
 	@scripts/packaging/release
 
 man: build ## write the manual pages to artifacts/man/man1
@@ -63,8 +63,8 @@ test: ## set up and test everything, unit to end to end (as root)
 test-unit: ## only the tests that start no machine
 	@scripts/test --unit
 
-test-long: ## the tests that take too long for every day (as root; SUITES="A B" for some of them)
-	@scripts/test --long $(SUITES)
+test-long: ## the tests that take too long for every day (as root; resumes; MINUTES=90 or SUITES="A B" for a part)
+	@scripts/test-long $(if $(MINUTES),--minutes $(MINUTES)) $(SUITES)
 
 test-aws: ## test in your AWS account, for about 1 USD at most; asks first (OPTIONS=--help)
 	@scripts/testing/test-aws $(OPTIONS)
@@ -83,6 +83,11 @@ golden: ## regenerate the golden files from the current code
 	@scripts/build --build-tests
 	SLIPWAY_REFRESH_GOLDEN=1 .build/debug/slipwayPackageTests.xctest --testing-library swift-testing --skip EndToEndTests --skip CrashMatrixTests
 	@git status --short -- Tests
+
+pictures: build ## regenerate the README's recording and the picture of the report (as root)
+	@scripts/record-demo
+	@scripts/setup browser
+	SLIPWAY_TEST_ARTIFACTS=$(CURDIR)/docs/images scripts/test-one ReportBrowserTests/showsMachinesAndTheCriticalPath
 
 clean: ## remove what was built here (the caches stay)
 	rm -rf .build/* .build artifacts

@@ -2,10 +2,11 @@ import AWSCloud
 import ClusterModel
 import Foundation
 import TestSupport
+import TestTiers
 import Testing
 
 @Suite(
-    "Each AWS call failing once",
+    "Each AWS call failing once", .tier(.sampled),
     .enabled(if: S3Server.python != nil, "SLIPWAY_TEST_S3_PYTHON is not set: run them with make test"))
 struct FaultTests {
     /// A kind of failure, and the topology of the cluster to inject it into.

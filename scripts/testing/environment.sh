@@ -88,3 +88,19 @@ find_tools() {
   find_tool opentofu TerraformTests || return 1
   export SLIPWAY_BENCH_TERRAFORM_PLUGINS=${tool:+$tool/providers} SLIPWAY_TEST_TERRAFORM=tofu
 }
+
+# A run that was killed leaves the harness's folder behind, and the next suite removes it.
+snapshot_host() { "$root/scripts/testing/host-snapshot" | grep -v ' /var/lib/slipway-e2e$' >"$artifacts/host-before"; }
+
+# The kernel removes things a little later than it is asked to, and programs of the crash matrix come and go.
+expect_same_host() {
+  local differences end=$((SECONDS + 120))
+  while "$root/scripts/testing/host-snapshot" >"$artifacts/host-after"; do
+    differences=$("$root/scripts/testing/host-snapshot" --compare "$artifacts/host-before" "$artifacts/host-after") && say 'the host is as it was' && return
+    ((SECONDS < end)) || break
+    sleep 1
+  done
+  failures+=("the host is not as it was:"$'\n'"$(indent <<<"${differences:-}")")
+  failed=$((failed + 1))
+  return 1
+}

@@ -61,7 +61,7 @@ start_tests() {
   # shellcheck disable=SC2016,SC2094 # a script for another shell; only the size of the log is read
   setsid sh -c 'echo "$0" 2>/dev/null >/proc/self/autogroup; exec "$@"' "${niceness:-0}" \
     nice -n "${niceness:-0}" "$root/scripts/testing/end-if-silent" $((minutes * 60)) "$artifacts/$name.log" \
-    bash -c 'TIMEFORMAT="processor seconds: %0U + %0S"; time "$0" "$@"' "$root/.build/debug/slipwayPackageTests.xctest" \
+    bash -c 'TIMEFORMAT="processor seconds: %0U + %0S"; time "$0" "$@"' "${SLIPWAY_TEST_BINARY%/*}/slipwayPackageTests.xctest" \
     --testing-library swift-testing --xunit-output "$artifacts/$name.xml" "${left_out[@]}" "$@" >"$artifacts/$name.log" 2>&1 </dev/null &
   job_pid["$name"]=$!
 }

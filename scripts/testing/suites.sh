@@ -14,9 +14,6 @@ readonly lanes=2
 readonly daily_benchmarks=(planning rolls growth validate loss calls state aws hetzner help hosts)
 readonly long_benchmarks=(api-reads api-traffic api-pace create add kubeadm)
 
-# The variables that name the images of real programs, which no package provides.
-declare -rA archives=([AutoscalerTests]=SLIPWAY_TEST_AUTOSCALER [AWSAddonTests]='SLIPWAY_TEST_POD_IDENTITY SLIPWAY_TEST_LB_CONTROLLER')
-
 tiers() { "$root/scripts/testing/tiers" "$@"; }
 # Joins filters into one. A shared anchor lets the runner reject most names at their first character.
 any_of() { printf '^(%s)' "$(cut -c 2- | paste -sd '|')"; }
@@ -27,8 +24,3 @@ timed_tests=$(tiers realTime | any_of)
 matrix_tests=$(tiers matrix | any_of)
 # Tests that run in other parts of `make test` than the unit tests, or not daily.
 not_units=$({ echo "^($machine_modules|CrashMatrixTests)[.]" && tiers long matrix | grep -vE "$machine_modules"; } | any_of)
-
-# The parts of `make test-long`. Each suite with machines is one, and the single tests of all other such suites are another.
-mapfile -t long_suites < <(tiers long sampled | sed -nE "s/^.($machine_modules)...(\w+)\/$/\2/p")
-long_single_tests=$(tiers long sampled | grep -E "($machine_modules).*[^/]$" | any_of)
-long_units=$(tiers long sampled | grep -vE "$machine_modules" | any_of)
