@@ -43,6 +43,16 @@ import Testing
         #expect(lines[1].starts(with: lines[0]), "\(run.output)\(run.messages)")
     }
 
+    /// `make pictures` records a real resize of the README's spec.
+    @Test func readmeResizeMatchesTheRecording() async throws {
+        let (readme, heading) = (try Manual("README.md"), "Resize without downtime")
+        let spec = try #require(readme.examples("yaml", under: heading).first)
+        try await Shell.with { await $0.expectSuccess("validate", "spec", "-f", try $0.write(spec, to: "cluster.yaml")) }
+        let recording = try Manual("docs/images/demo.svg").text.replacing(/<[^>]*>/, with: "").replacing("&gt;", with: ">")
+        let lines = try #require(readme.examples("text", under: heading).first).split(separator: "\n")
+        #expect(lines.count > 1 && Set(lines).isSubset(of: recording.split(separator: "\n")))
+    }
+
     /// Checks the make targets, scripts, folders and tests that the contributor docs mention.
     @Test func contributingGuideReferencesExist() throws {
         let (page, files) = (try Manual("CONTRIBUTING.md"), FileManager.default)
