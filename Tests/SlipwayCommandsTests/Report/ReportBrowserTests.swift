@@ -10,13 +10,14 @@ import Testing
 
 @testable import SlipwayCommands
 
-/// Opens `report.html` in Chromium, which only `make test-long` installs.
+/// Opens `report.html` in Chromium, which only `make test-long` installs. `make pictures` keeps the screenshot.
 @Suite(.tier(.long), .serialized) struct ReportBrowserTests {
     private static let spec = """
         apiVersion: slipway.dev/v1alpha1
         kind: Cluster
         metadata: {name: demo}
         spec:
+          kubernetesVersion: 1.36.3
           cloud: {provider: local}
           controlPlane: {count: 3, zones: [local-a, local-b, local-c]}
           pools: [{name: web, zones: [local-a, local-b, local-c], count: 3}, {name: batch, zones: [local-a, local-b], count: 2}]
