@@ -97,7 +97,7 @@ struct InheritedCluster: Sendable {
                 try await harness.run(program, arguments, environment: environment, meanwhile: meanwhile)
             }
         _ = harness.uids
-        let shown = arguments.joined(separator: " ").replacing("\(files.folder)/", with: "")
+        let shown = arguments.prefix { $0 != "--" }.joined(separator: " ").replacing("\(files.folder)/", with: "")
         harness.say("\(text(result.seconds))  \(result.status)  \(release) slipway \(shown)")
         return result
     }

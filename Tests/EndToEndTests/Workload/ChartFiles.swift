@@ -72,6 +72,7 @@ struct ChartFiles: Sendable {
           - name: orders.shop.example.com
             admissionReviewVersions: [v1]
             sideEffects: None
+            failurePolicy: Ignore
             rules: [{apiGroups: [shop.example.com], apiVersions: [v1], operations: [CREATE], resources: [orders]}]
             clientConfig:
               caBundle: {{ $ca.Cert | b64enc }}
