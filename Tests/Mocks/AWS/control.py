@@ -63,7 +63,7 @@ def machines(world, api, body):
 def settle(world, api, body):
     """Waits until the world is as the API was told."""
     settled = world.settle(float(body.get("limit", 60)))
-    failures = [f"{m.id}: {m.failure}" for m in world.machines.values() if m.failure]
+    failures = [f"{m.id}: {m.failure}" for m in list(world.machines.values()) if m.failure]
     assert settled and not failures, "\n".join(failures + world.problems[-3:]) or "it does not come to rest"
     return {"problems": world.problems}
 

@@ -140,7 +140,7 @@ class RealWorld:
     def _notice_ends(self):
         """Machines that ended by themselves: one that powered itself off is stopped (or terminated, as its instance has it),
         one that rebooted is started; one that was killed is dead, and its instance runs on, as far as the API knows."""
-        for real in self.machines.values():
+        for real in list(self.machines.values()):
             if not real.lock.acquire(blocking=False):
                 continue
             try:
