@@ -51,7 +51,9 @@ struct PreviousReleaseTests {
             try await cluster.killDuringRoll("apply", cluster.planFile)
 
             try await cluster.slipway(.current, "apply", cluster.planFile, "--yes").expect(0)
-            try await expectReplaced(worker, in: cluster)
+            let workers = try await cluster.machines(.current).filter { $0.role == "worker" }.map(\.name)
+            try check(workers.count == 1 && workers != [worker.name], "the workers are \(workers)")
+            try await cluster.expectSettled()
             let values = try await cluster.kubectl("get", "serviceaccount/shop", "-o", "jsonpath={.metadata.annotations.values}")
             try check(values == "second file chart", "the chart's values are: \(values)")
             try check(try await cluster.password() == password, "the chart's password has changed")
@@ -61,14 +63,19 @@ struct PreviousReleaseTests {
     @Test("a rolling update that was killed is finished by the same command", arguments: providers)
     func interruptedRollIsFinished(_ provider: InheritedCluster.Provider) async throws {
         try await with(provider, "roll") { cluster, _ in
-            let worker = try await cluster.machines(.previous).worker
+            let (worker, starts) = (try await cluster.machines(.previous).worker, try await cluster.serviceStarts(.previous))
             try await cluster.killDuringRoll("rolling-update", "cluster", Self.name, "--pool", "nodes", "--force")
-            let successor = try await cluster.machines(.previous).filter { $0.name != worker.name }.worker
+            // A local worker has a successor by now, and a host is changed in place.
+            let successor = try await cluster.machines(.previous).first { $0.role == "worker" && $0.name != worker.name }
+            try check((successor == nil) == (provider == .hosts), "the successor is \(successor?.name ?? "missing")")
 
             try await cluster.slipway(.current, "rolling-update", "cluster", Self.name, "--pool", "nodes", "--force", "--yes").expect(0)
-            try await expectReplaced(worker, in: cluster)
-            let left = try await cluster.machines(.current).worker
-            try check(left.name == successor.name, "the roll began again: \(left.name) has replaced \(successor.name)")
+            try await cluster.expectSettled()
+            let workers = try await cluster.machines(.current).filter { $0.role == "worker" }.map(\.name)
+            try check(workers == [(successor ?? worker).name], "the workers are \(workers)")
+            let kubelet = InheritedCluster.Service(machine: worker.name, name: "kubelet")
+            let now = try await cluster.serviceStarts(.current)
+            try check(now[kubelet] != starts[kubelet], "the old kubelet still runs")
         }
     }
 
@@ -80,11 +87,5 @@ struct PreviousReleaseTests {
         try await withHarness("\(story)-\(provider)") { harness in
             try await InheritedCluster.with(provider, harness) { try await body($0, harness) }
         }
-    }
-
-    private func expectReplaced(_ worker: Store.Machine, in cluster: InheritedCluster) async throws {
-        let workers = try await cluster.machines(.current).filter { $0.role == "worker" }.map(\.name)
-        try check(workers.count == 1 && workers != [worker.name], "the workers are \(workers)")
-        try await cluster.expectSettled()
     }
 }

@@ -102,7 +102,7 @@ struct InheritedCluster: Sendable {
         return result
     }
 
-    /// Runs a roll with the previous release, and kills it once the new worker has joined and the old one is about to be drained.
+    /// Runs a roll with the previous release, and kills it as it starts to drain the worker.
     func killDuringRoll(_ arguments: String...) async throws {
         let killed = try await slipway(.previous, arguments + ["--yes", "-o", "json"]) { program in
             try await program.reach(Moment("before the drain") { $0.kind == .stepStarted && $0.action == .drainNode })
