@@ -17,7 +17,6 @@ import Testing
         kind: Cluster
         metadata: {name: demo}
         spec:
-          kubernetesVersion: 1.36.3
           cloud: {provider: local}
           controlPlane: {count: 3, zones: [local-a, local-b, local-c]}
           pools: [{name: web, zones: [local-a, local-b, local-c], count: 3}, {name: batch, zones: [local-a, local-b], count: 2}]
@@ -38,7 +37,7 @@ import Testing
     }
 
     @Test func showsMachinesAndTheCriticalPath() async throws {
-        try await Shell.with { shell in
+        try await Shell.with(simulator: Simulator(versions: SupportedVersions.tested.suffix(1).map(\.version))) { shell in
             // Steps take no time on the test's clock, so the run log comes from a rehearsal.
             let rehearsal = try await shell.rehearse(Self.spec)
             await shell.expectSuccess("create", "cluster", "demo", "-f", try shell.write(Self.spec, to: "demo.yaml"), "--yes")
