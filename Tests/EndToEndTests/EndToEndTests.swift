@@ -729,7 +729,7 @@ struct EndToEndTests {
         }
     }
 
-    @Test("clusters with the same name in two stores are isolated; one with a dead machine and a dead API can be deleted", .tier(.long))
+    @Test("clusters with the same name in two stores are isolated; one with a dead machine and a dead API can be deleted")
     func sameNameClustersAreIsolated() async throws {
         try await withHarness { harness in
             let sharedCluster = try await harness.sharedCluster()

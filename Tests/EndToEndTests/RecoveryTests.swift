@@ -13,7 +13,7 @@ struct RecoveryTests {
 
     // MARK: Lost data
 
-    @Test("a new SSH key in the spec reaches existing machines, and restarts nothing", .tier(.long))
+    @Test("a new SSH key in the spec reaches existing machines, and restarts nothing")
     func newSSHKeyReachesExistingMachines() async throws {
         try await withHarness { harness in
             let lost = try await RecoveryCluster(harness, name: Self.name)
@@ -137,7 +137,7 @@ struct RecoveryTests {
 
     // MARK: Failed rolls and lost workers
 
-    @Test("a roll that a budget blocks exits 77, names the pod and the budget, and leaves no node cordoned", .tier(.long))
+    @Test("a roll that a budget blocks exits 77, names the pod and the budget, and leaves no node cordoned")
     func disruptionBudgetBlocksRoll() async throws {
         try await withCluster { try await $0.expectBudgetBlocksRoll() }
     }
