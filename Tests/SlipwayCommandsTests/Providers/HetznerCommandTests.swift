@@ -17,6 +17,9 @@ import Testing
                 #expect(text.contains("set HCLOUD_TOKEN to a token of the cluster's project"), "\(text)")
                 #expect(!text.contains(subject.mock.token))
             }
+            // The journals need only SSH, so the wrong token doesn't withhold them.
+            let logs = try await subject.own.run("logs demo")
+            #expect(logs.contains("trying the machines' recorded addresses") && logs.contains("does not show"), "\(logs)")
             try await subject.own.run("delete cluster demo --yes --forget-machines")
         }
     }

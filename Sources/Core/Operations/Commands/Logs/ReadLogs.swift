@@ -36,7 +36,7 @@ public struct ReadLogs: Sendable {
                 hint: "create it: \(slipway: "update cluster \(name) --yes")")
         }
         let clients = ClusterClients(try context.infrastructure(stored.place), secrets: secrets, run: context.run)
-        var state = await located(stored, clients)
+        var state = await located(stored, clients) { context.say("warning: trying the machines' recorded addresses: \($0.cause)") }
         var (cursors, failures) = ([String: String](), [String: String]())
         do {
             for round in 1... {
@@ -80,10 +80,16 @@ public struct ReadLogs: Sendable {
     }
 
     /// A machine's external address may have changed. If the cloud doesn't answer, the recorded ones are still worth trying.
-    private func located(_ state: ClusterState, _ clients: ClusterClients) async -> ClusterState {
+    private func located(_ state: ClusterState, _ clients: ClusterClients, onFailure: (SlipwayError) -> Void = { _ in }) async
+        -> ClusterState
+    {
         guard state.machines.values.contains(where: { $0.accessAddress != nil && $0.host == nil }) else { return state }
-        return (try? await RunContext.waiting { try await clients.infrastructure.cloud.observe(stored: state) }).map(state.refreshed)
-            ?? state
+        do {
+            return state.refreshed(by: try await RunContext.waiting { try await clients.infrastructure.cloud.observe(stored: state) })
+        } catch {
+            if let error = error as? SlipwayError { onFailure(error) }
+            return state
+        }
     }
 
     private func read(_ state: ClusterState, after cursors: [String: String], login: MachineLogin) async throws
