@@ -59,7 +59,7 @@ public struct CloudTraits: Sendable {
     /// Whether machines can be granted access to other services of the cloud.
     public var machinesHaveRoles: Bool
     /// Whether `CloudChecks` need no more access than a preview does, and therefore run as part of it.
-    public var isCheckedInPreview: Bool
+    var isCheckedInPreview: Bool
     /// The cloud controller manager's name for this cloud, or nil if it has none.
     public var cloudController: String?
     /// A caveat about the ranges in `access`, or nil if the cloud enforces them exactly.
@@ -96,6 +96,9 @@ public struct CloudTraits: Sendable {
     public var credentialVariables: [String] = []
     /// The network parts that the cloud reports only while something is outdated but still works, each with the reason to rewrite it.
     var outdatedNetworkParts: [String: Reason] = [:]
+
+    /// Returns whether a command runs the cloud's `CloudChecks`.
+    public func runsChecks(isPreview: Bool) -> Bool { !isPreview || isCheckedInPreview }
 
     /// Whether a new machine can be created beside the running ones. Hosts are upgraded and restarted in place instead.
     public var createsMachines: Bool { !usesExistingHosts }

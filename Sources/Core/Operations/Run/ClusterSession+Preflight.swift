@@ -2,11 +2,12 @@ import ClusterModel
 import Planning
 
 extension ClusterSession {
-    /// Checks that the cloud is usable if `isRequired`, and always for an existing cluster's hosts. A plan would otherwise take hosts that
+    /// Checks that the cloud is usable. An existing cluster's hosts are checked even in a preview, which would otherwise take hosts that
     /// refuse the login for hosts that are down.
     /// - Parameter appliesSpec: whether to check what the spec newly asks of the catalog, too, and to warn about what it is losing.
-    func preflight(_ desired: Cluster, from state: ClusterState, isRequired: Bool, appliesSpec: Bool = false) async throws {
-        guard isRequired || (cloud.provider.traits.usesExistingHosts && !state.machines.isEmpty) else { return }
+    func preflight(_ desired: Cluster, from state: ClusterState, appliesSpec: Bool) async throws {
+        let traits = cloud.provider.traits
+        guard traits.runsChecks(isPreview: isPreview) || (traits.usesExistingHosts && !state.machines.isEmpty) else { return }
         let sized = desired.sized(by: state)
         guard appliesSpec else { return try await cloud.checks.checkSetup(for: sized) }
         let shortages = try await cloud.preflight(sized, existing: try await context.existingKinds(of: state))

@@ -71,10 +71,8 @@ extension OperationContext {
             var open = open
             (open.helmTurn, open.isPreview) = (command.helmTurn, !yes)
             if command.checksCloud {
-                let isRequired = yes || open.cloud.provider.traits.isCheckedInPreview
                 // A restore has to go on with whatever spec the store has.
-                try await open.preflight(
-                    desired, from: state, isRequired: isRequired, appliesSpec: command.appliesSpec && command != .restore)
+                try await open.preflight(desired, from: state, appliesSpec: command.appliesSpec && command != .restore)
                 if yes { try await open.cloud.checks.prepare() }
             }
             if let file = run.savedPlan { try await open.adopt(file) }

@@ -69,7 +69,7 @@ extension Phases {
         case .outages: return try await losses().outages
         case .cloud:
             guard run.command.checksCloud || run.command == .create(isNew: true),
-                !isPreview || open.cloud.provider.traits.isCheckedInPreview
+                open.cloud.provider.traits.runsChecks(isPreview: isPreview)
             else { return nil }
             let seen = try await open.lastObservation().cloud
             return try await CloudReview(plan: plan, state: state, desired: desired, seen: seen, cloud: open.cloud).verdict()

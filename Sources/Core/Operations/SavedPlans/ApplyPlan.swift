@@ -33,7 +33,7 @@ public struct ApplyPlan: Sendable {
             return try await ClusterSession.open(context, session, place: session.known().place(towards: desired)) { open in
                 var open = open
                 (open.helmTurn, open.isPreview) = (scope == .update ? .withUpdate : .afterRoll, true)
-                try await open.preflight(desired, from: state, isRequired: open.cloud.provider.traits.isCheckedInPreview, appliesSpec: true)
+                try await open.preflight(desired, from: state, appliesSpec: true)
                 var file: PlanFile
                 switch scope {
                 case .update: file = try await planned(towards: desired, by: open, drain: drain)

@@ -52,7 +52,7 @@ public struct CreateCluster: Sendable {
                 try EvenControlPlane.check(cluster, existing: 0)
                 try context.checkKeeper(of: cluster)
                 let cloud = try context.infrastructure(cluster.spec.place).cloud
-                if yes || cloud.provider.traits.isCheckedInPreview {
+                if cloud.provider.traits.runsChecks(isPreview: !yes) {
                     let announced = try await cloud.preflight(cluster).filter { $0.degree == .ending }
                     for warning in announced.warnings { context.say("warning: \(warning)") }
                 }
