@@ -33,7 +33,8 @@ public struct JournalQuery: Sendable {
 
     /// The machine's own clock decides where `since` begins.
     func script(after cursor: String?) -> HostScript {
-        let selected = (units.isEmpty ? JournalScript.units + ["slipway-*"] : units).map { "--unit=\($0)" }
+        // journalctl fails if it is given only patterns and none matches, but accepts any plain name.
+        let selected = ((units.isEmpty ? JournalScript.units + ["slipway-*"] : units) + ["slipway-no-such-unit"]).map { "--unit=\($0)" }
         let start = cursor.map { "--after-cursor=\($0)" } ?? "--since=-\(since.value)s"
         let options = ["--no-pager", "--quiet", "--output=short-unix", "--no-hostname", "--show-cursor", start]
         // Together with a start, --lines keeps the oldest entries in some releases and the newest in others.
@@ -47,6 +48,11 @@ public struct JournalQuery: Sendable {
 
             """
         return HostScript(.readJournal, script)
+    }
+
+    /// Returns whether the script read the journal. With no entry to show the cursor of, journalctl exits with 1 and prints nothing.
+    static func succeeded(_ result: HostResult) -> Bool {
+        result.exitStatus == 0 || (result.exitStatus == 1 && result.text.isEmpty && result.errorText.isEmpty)
     }
 
     static func page(from output: String, of machine: String) -> Page {

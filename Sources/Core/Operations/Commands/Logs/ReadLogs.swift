@@ -103,7 +103,7 @@ public struct ReadLogs: Sendable {
                 do {
                     let result = try await login.attempt(
                         query.script(after: cursors[machine]), on: machine, state: state, timeout: .seconds(60))
-                    guard result.exitStatus == 0 else {
+                    guard JournalQuery.succeeded(result) else {
                         throw SlipwayError(.failed, doing: Self.doing, cause: TerminalText.clean(result.errorText))
                     }
                     return (machine, .success(JournalQuery.page(from: result.text, of: machine)))
