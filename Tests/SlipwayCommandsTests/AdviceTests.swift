@@ -213,7 +213,7 @@ import Testing
             return ["rotate", "cluster", "demo", "--authorities", "--yes"]
         },
         AdviceCase(
-            testDescription: "the state was lost during a key rotation", sources: ["a key rotation was under way: "],
+            testDescription: "the state was lost during a key rotation", sources: ["a key rotation may be unfinished: "],
             commands: ["rotate cluster demo --yes"]
         ) { shell in
             await shell.runFailing(at: ": deliver", "rotate", "cluster", "demo", "--encryption-key", "--yes")

@@ -19,6 +19,21 @@ import Testing
         #expect(script.contains("'--after-cursor=s=1; reboot'") && !script.contains("--since"), "\(script)")
     }
 
+    @Test func rotationThatARecoveryReopensIsPreviewedAndEnded() async throws {
+        try await Shell.withCluster { shell in
+            try FileManager.default.copyItem(atPath: "\(shell.folder)/state", toPath: "\(shell.folder)/older")
+            try await shell.require("rotate --encryption-key --yes")
+            try shell.remove("state")
+            try FileManager.default.moveItem(atPath: "\(shell.folder)/older", toPath: "\(shell.folder)/state")
+            let recovery = await shell.run(Shell.arguments("update --recover"))
+            #expect(recovery.messages.contains("a key rotation may be unfinished"), "\(recovery)")
+            let preview = await shell.run(Shell.arguments("rotate"))
+            #expect(preview.code == 0 && preview.messages.contains("--yes continues the rotation"), "\(preview)")
+            try await shell.require("rotate --yes")
+            #expect(await shell.run(Shell.arguments("rotate")).code == 64)
+        }
+    }
+
     @Test func logsRefuseBadInputAndReportAMachineThatIsDown() async throws {
         try await Shell.withCluster { shell in
             #expect(await shell.run("logs").code == 0)

@@ -23,7 +23,11 @@ public struct RotateCluster: Sendable {
         _ = try await context.recoveredState(of: name)
         return try await context.locked(name, "rotate") { session in
             var secrets = try await begin(kinds, in: session, yes: yes)
-            guard yes else { return try await update(with: secrets, in: session, drain: drain, yes: false, preview: preview) }
+            guard yes else {
+                let results = try await update(with: secrets, in: session, drain: drain, yes: false, preview: preview)
+                if results.isEmpty { context.say("the machines have the keys of this stage; --yes continues the rotation") }
+                return results
+            }
             if secrets.rotation?.stage == .introduced {
                 let run = delivery(of: secrets, drain: drain, yes: false)
                 let target = try await RunTarget(of: run, in: session, context: context)

@@ -164,8 +164,9 @@ public struct RecoverCluster: Sendable {
         if !isBundleNewer { text += ", the spec as \(given == nil ? "it was stored" : "given")" }
         if isSpecLost { text += "; a newer spec was applied and is lost, so check the next plan before you apply it" }
         if !rebuilt.lost.isEmpty { text += "; lost, and to be replaced by update: \(rebuilt.lost.joined(separator: ", "))" }
+        // A bundle keeps the last stage of a rotation that has ended.
         let rotation: Advice? =
-            secrets.rotation == nil ? nil : "a key rotation was under way: \(slipway: "rotate cluster \(name) --yes") finishes it"
+            secrets.rotation == nil ? nil : "a key rotation may be unfinished: \(slipway: "rotate cluster \(name) --yes") finishes it"
         let lines: [String] = [text] + rebuilt.warnings + [warning].compactMap(\.self)
         await say(lines.map(Advice.init(text:)) + [rotation].compactMap(\.self), log: session)
         // These lines stay out of the run log, because scripts and files may hold credentials.
