@@ -308,6 +308,20 @@ import Testing
         store.pods.withLock { $0 = [pod] }
     }
 
+    @Test func progressSaysWhyAPodIsWaiting() async throws {
+        putPod("app-1", phase: "Pending", controller: "ReplicaSet", waiting: "ImagePullBackOff: no such image")
+        let polls = Mutex(0)
+        store.watch { store, title in
+            let pollCount = polls.withLock { polls in
+                polls += 1
+                return polls
+            }
+            if pollCount > 30 { store.setStatus(title, Self.serving) }
+        }
+        let progress = try await applyAddons([("app", deployment("app"))]).progress
+        #expect(progress.contains { $0.hasSuffix("are ready: ImagePullBackOff: no such image") }, "\(progress)")
+    }
+
     /// After each failure the pod is re-created and pulls its image again.
     @Test func podAlternatingBetweenPullAndFailureTimesOut() async throws {
         let polls = Mutex(0)

@@ -20,12 +20,14 @@ extension ClusterDriver {
         let lines = ProgressOnChange(context.progress)
         let name = object["metadata"]?["name"]?.text ?? ""
         let namespace = object["metadata"]?["namespace"]?.text ?? "default"
+        let isUnready: @Sendable (PodObservation) -> Bool = { $0.name.hasPrefix("\(name)-") && !$0.isReady }
         // Int32.max means no deadline, and a short deadline doesn't make pods start faster.
         let given = object["spec"]?["progressDeadlineSeconds"]?.number ?? Self.progressDeadline
         let deadline = max(Self.podTimeout, .seconds(given < Int32.max ? given : Self.progressDeadline))
         let record = Mutex(RolloutRecord())
         let isSet = reference.kind == "DaemonSet"
         let polls = Mutex(0)
+        let trouble = Mutex<String?>(nil)
         var standstill: Duration = .zero
         var pods: [PodObservation] = []
         var mayStand = deadline
@@ -40,16 +42,18 @@ extension ClusterDriver {
                     polls += 1
                     return polls
                 }
-                if isSet, pollCount % Self.pollsPerListing == 0, try await passSilentNodes(there, in: namespace, cluster, lines) {
-                    return true
+                if pollCount % Self.pollsPerListing == 0 {
+                    if isSet, try await passSilentNodes(there, in: namespace, cluster, lines) { return true }
+                    let waiting = try await cluster.pods(namespace: namespace).filter(isUnready).compactMap(\.waiting).first
+                    trouble.withLock { $0 = waiting }
                 }
-                lines.report(rollout.progress)
+                lines.report(rollout.progress + (trouble.withLock { $0 }.map { ": \($0)" } ?? ""))
                 return record.withLock { $0.track(rollout) } ? false : nil
             }
             if isDone == true { return try await waitForPodNetwork(after: object, state: state, cluster: cluster, context: context) }
             standstill = isDone == nil ? standstill + round : .zero
             guard isDone == nil else { continue }
-            pods = try await cluster.explainedPods(namespace: namespace).filter { $0.name.hasPrefix("\(name)-") && !$0.isReady }
+            pods = try await cluster.explainedPods(namespace: namespace).filter(isUnready)
             if isSet {
                 let silent = try await cluster.silentNodes()
                 pods.removeAll { silent.contains($0.node ?? "") }
