@@ -45,7 +45,10 @@ enum StepText {
         case .machine(.stageBinaries(let version)): return "copy Kubernetes \(version) to \(name), and check that it runs"
         case .machine(.installBinaries(let version)): return "Kubernetes \(version)"
         case .machine(.installContent):
-            return step.reason.field == SettingsChange.reasonField ? step.reason.new ?? "" : "units, configuration and certificates"
+            if step.reason.field == SettingsChange.reasonField { return step.reason.new ?? "" }
+            // Only the delivery finds out which files differ.
+            let isChange = step.reason.old != nil && step.reason.old != Reason.unknownValue
+            return "units, configuration and certificates" + (isChange ? ", restarting the services whose files change" : "")
         case .machine(.keepRecoveryKit): return "recovery bundle (root-only copy of the spec and secrets)"
         case .machine(.startEtcd): return "start etcd on \(step.machineName), if its data is there"
         case .machine(.startServices(let services)): return "start \(list(services)) on \(step.machineName)"
