@@ -20,6 +20,14 @@ import Testing
         }
     }
 
+    @Test func unhealthyKubeletIsDescribedByItsFailingCheck() async throws {
+        let report = MockResponse.text("[+]ping ok\n[-]syncloop failed: reason withheld\nhealthz check failed\n", status: 500)
+        try await withMockServer([("GET /api/v1/nodes/a/proxy/healthz", [report])]) { client, _ in
+            let answer = try await client.probe(.kubelet(node: "a"))
+            #expect(answer == "syncloop failed")
+        }
+    }
+
     @Test func serviceIsReachedIfItsServerSaysAnything() async throws {
         let answers = [
             MockResponse.json("404 page not found", status: 404),

@@ -13,6 +13,9 @@ extension KubernetesClient {
             case .service(let namespace, let name, let port): return try await connectionFailure(to: "\(name):\(port)", in: namespace)
             case .kubelet(let node):
                 answer = try await transport.exchange(APIRequest(.get, "\(try APIPath.node(node))/proxy/healthz"), within: limits.call)
+                // The report lists the checks that pass, too.
+                let failures = APIHealth.failures(in: String(decoding: answer.body, as: UTF8.self))
+                if !failures.isEmpty { return TerminalText.clean(failures.joined(separator: ", ")) }
             case .authorize(let user, let verb, let resource):
                 let review: JSONValue = [
                     "apiVersion": "authorization.k8s.io/v1", "kind": "SubjectAccessReview",
