@@ -12,6 +12,11 @@ import Testing
         #expect(run.code == 64 && run.messages.contains("did you mean instanceType?"), "\(run)")
     }
 
+    @Test func shortenedCloudFieldGetsItsWholePath() async throws {
+        let run = try await Shell.with { await $0.run("explain", "aws.vpcCIDR") }
+        #expect(run.code == 64 && run.messages.contains("did you mean cloud.aws.vpcCIDR?"), "\(run)")
+    }
+
     @Test func everyCompletedPathHasADescription() throws {
         let paths = FieldDescription.paths(pools: nil)
         let bare = try paths.filter { try FieldDescription(path: $0).summary == nil }

@@ -49,9 +49,12 @@ public struct FieldDescription: Encodable, Sendable {
                 mayBeItem = false
             } else {
                 let hint: Advice = names.isEmpty ? "end the path at \(field.name)" : "it has: \(names.joined(separator: ", "))"
+                // Messages and the manual shorten cloud.aws.image to aws.image.
+                let inCloud = field.fields.first { $0.name == "cloud" }?.fields.contains { $0.name == step } == true
+                let meant = inCloud ? "cloud.\(steps[index...].joined(separator: "."))" : Suggestion.nearest(to: step, among: names)
                 throw SpecEdit.refuse(
                     "\(field.name) has no field \(TerminalText.quoted(step))",
-                    Suggestion.nearest(to: step, among: names).map { "did you mean \($0)?" } ?? hint)
+                    meant.map { "did you mean \(TerminalText.clean($0))?" } ?? hint)
             }
         }
         self = field
