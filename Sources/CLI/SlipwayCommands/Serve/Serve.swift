@@ -12,7 +12,8 @@ struct Serve: AsyncParsableCommand {
         discussion: """
             The keeper starts stopped workers, replaces missing ones, and restarts or replaces those whose nodes stay down, within the \
             limits of spec.repair. It resizes pools for the autoscaler add-on. It never applies a spec or resumes your commands, and \
-            yields to any command that needs the lock. Without --yes it only logs what it would do.
+            yields to any command that needs the lock. Without --yes it only logs what it would do. For its options, see slipway \
+            serve run --help.
 
             Examples:
               slipway serve                    # watches all clusters in the store
@@ -140,7 +141,7 @@ struct ServeResume: AsyncParsableCommand {
     func run() async throws {
         let console = Console.current
         try await CommandContext.with(store) { try await PauseKeeper($0).resume(name) }
-        console.say("cluster \(name) is not paused")
+        console.say("keepers may now repair and scale cluster \(name)")
     }
 }
 

@@ -267,8 +267,9 @@ public struct RestoreCluster: Sendable {
     func creationPreviewError(_ name: String, _ how: String, _ record: BackupRecord) -> SlipwayError {
         SlipwayError(
             .refused, at: Address(.cluster, name), doing: "planning the restore",
-            cause: "\(how) backup \(record.id), with \(record.desired.spec.controlPlane.count) control plane machines and "
-                + "\(record.desired.spec.pools.map(\.count).reduce(0, +)) workers",
+            cause: "\(how) backup \(record.id), with "
+                + "\(TerminalText.counted(record.desired.spec.controlPlane.count, "control plane machine")) and "
+                + TerminalText.counted(record.desired.spec.pools.map(\.count).reduce(0, +), "worker"),
             hint: "the same command with --yes creates it")
     }
 }
