@@ -81,6 +81,11 @@ struct AWSMockTests {
                 _ = try await $0.owner.send(
                     IAM.CreateRoleRequest(assumeRolePolicyDocument: "{}", roleName: "r", tags: [IAM.Tag(key: "k", value: tag)]))
             },
+            Row("removing a role that isn't in the profile", "NoSuchEntity") {
+                _ = try await $0.owner.send(IAM.CreateRoleRequest(assumeRolePolicyDocument: "{}", roleName: "r"))
+                _ = try await $0.owner.send(IAM.CreateInstanceProfileRequest(instanceProfileName: "p"))
+                _ = try await $0.owner.once(IAM.RemoveRoleFromInstanceProfileRequest(instanceProfileName: "p", roleName: "r"))
+            },
             Row("a percent sign in a balancer's tag", "ValidationError") {
                 _ = try await $0.owner.send(
                     ELBv2.CreateLoadBalancerRequest(

@@ -4,7 +4,7 @@ no service is named), and its source."""
 import base64
 import re
 
-from .call import Refusal
+from .call import Call, Refusal
 
 ROWS = []
 
@@ -160,3 +160,11 @@ def balancer_name(call):
 def tags_of_many(call):
     if len(call.params.get("ResourceArns", [])) > 20:
         raise call.invalid("Only 20 resources at a time")
+
+
+@row("iam:RemoveRoleFromInstanceProfile",
+     "https://docs.aws.amazon.com/IAM/latest/APIReference/API_RemoveRoleFromInstanceProfile.html (NoSuchEntity)")
+def role_is_in_profile(call: Call) -> None:
+    name, role = call.params["InstanceProfileName"], call.params["RoleName"]
+    if not any(its.name == role for profile in call.iam.instance_profiles.values() if profile.name == name for its in profile.roles):
+        raise Refusal("NoSuchEntity", f"The role {role} is not in the instance profile {name}.", 404)
