@@ -21,8 +21,8 @@ struct PackageTests {
             "$VERSION_CODENAME" "$1" $(find /etc/apt -name '*.list' -o -name '*.sources')
         """
 
-    @Test("on a fresh Debian, the packaged binary creates and deletes a cluster")
-    func packageCreatesAndDeletesCluster() async throws {
+    @Test("on a fresh Debian, the packaged binary creates, resizes and deletes a cluster")
+    func packageOperatesCluster() async throws {
         try await withHarness { harness in
             let package = try unwrap(Setup.environment["SLIPWAY_TEST_PACKAGE"], "there is no package")
             let root = "\(harness.folder)/debian"
@@ -33,11 +33,21 @@ struct PackageTests {
                 let before = try await snapshot(host)
                 try await host.run("slipway", "create", "cluster", Self.name, "--assets", harness.mirror, "--yes").expect(0)
                 try await host.run("slipway", "validate", "cluster", Self.name, "--wait", "8m").expect(0)
+                try await host.run("slipway", "set", "cluster", Self.name, "spec.pools[0].instanceType=local.medium").expect(0)
+                try await host.run("slipway", "rolling-update", "cluster", Self.name, "--yes").expect(0)
+                try await host.run("slipway", "validate", "cluster", Self.name, "--wait", "8m").expect(0)
+                try await expectMediumWorkers(on: host)
                 try await host.run("slipway", "delete", "cluster", Self.name, "--yes").expect(0)
                 let differences = try await snapshot(host).differences(from: before)
                 try check(differences.isEmpty, "the host has changed: \(differences.joined(separator: "\n"))")
             }
         }
+    }
+
+    private func expectMediumWorkers(on host: SystemdHost) async throws {
+        let units = try await host.run("systemctl", "show", "slw-*", "--property=Description,MemoryMax").expect(0).output
+        let workers = units.components(separatedBy: "\n\n").filter { $0.contains("Slipway machine \(Self.name)-nodes-") }
+        try check(!workers.isEmpty && workers.allSatisfy { $0.contains("MemoryMax=\(4 << 30)") }, "the machines' units are: \(units)")
     }
 
     private func snapshot(_ host: SystemdHost) async throws -> HostSnapshot {
