@@ -6,13 +6,15 @@ import Testing
 @Suite("HostsLongTests", .tier(.long), .serialized, .harness("hosts-long"), .needsMachines)
 struct HostsLongTests {
     /// There is no spare, so each machine's host is known.
+    /// These commands meet dead hosts. `HostsClusterTests` checks that hosts which respond share their logins.
+    private static let jumpLoginLimit = 12
     private static let workers: [HostsMock.Host] = [.w1, .w2]
 
     @Test("a cluster survives hosts that are disconnected, rebooted, rolled, killed and reinstalled, and the loss of its store")
     func clusterSurvivesHostFailures() async throws {
         try await withHarness { harness in
             try await HostsMock.with(harness, hosts: HostsMock.Host.controlPlane + Self.workers) { mock in
-                let cluster = HostsCluster(mock: mock)
+                let cluster = HostsCluster(mock: mock, jumpLoginLimit: Self.jumpLoginLimit)
                 var found = try await HostsBaseline(mock)
                 try cluster.writeSpec(workers: Self.workers)
                 try await cluster.slipway("create", "cluster", cluster.name, "-f", cluster.specFile, "--yes").expect(0)
@@ -49,7 +51,7 @@ struct HostsLongTests {
     func deadHostIsRemovedAndReturnsWithItsVolume() async throws {
         try await withHarness { harness in
             try await HostsMock.with(harness, hosts: HostsMock.Host.controlPlane) { mock in
-                try await DeadHostStory(cluster: HostsCluster(mock: mock, name: "rack")).run()
+                try await DeadHostStory(cluster: HostsCluster(mock: mock, name: "rack", jumpLoginLimit: Self.jumpLoginLimit)).run()
             }
         }
     }
