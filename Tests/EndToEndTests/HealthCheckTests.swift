@@ -364,7 +364,8 @@ struct HealthCheckTests {
             let worker = try machines.worker.name
             for unit in ["etcd", "etcd*"] {
                 let text = try await store.slipway("logs", Self.name, "--unit", unit, "--since", "3h").expect(0).output
-                try check(text.contains("etcd[") && !text.contains("Z \(worker) "), "the journal of \(unit) is: \(text.prefix(500))")
+                let isFromControlPlane = text.contains("Starting etcd.service") && !text.contains("Z \(worker) ")
+                try check(isFromControlPlane, "the journal of \(unit) is: \(text.prefix(500))")
             }
             func log(_ word: String) async throws {
                 try await store.on(worker, of: Self.name, "systemd-run --wait --unit slipway-\(word) echo \(word)-entry")
