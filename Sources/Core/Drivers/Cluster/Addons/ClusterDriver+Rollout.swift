@@ -43,9 +43,9 @@ extension ClusterDriver {
                     return polls
                 }
                 if pollCount % Self.pollsPerListing == 0 {
-                    if isSet, try await passSilentNodes(there, in: namespace, cluster, lines) { return true }
-                    let waiting = try await cluster.pods(namespace: namespace).filter(isUnready).compactMap(\.waiting).first
-                    trouble.withLock { $0 = waiting }
+                    let listed = try await cluster.pods(namespace: namespace)
+                    if isSet, try await passSilentNodes(there, pods: listed, cluster, lines) { return true }
+                    trouble.withLock { $0 = listed.filter(isUnready).compactMap(\.waiting).first }
                 }
                 lines.report(rollout.progress + (trouble.withLock { $0 }.map { ": \($0)" } ?? ""))
                 return record.withLock { $0.track(rollout) } ? false : nil
@@ -80,11 +80,10 @@ extension ClusterDriver {
     /// Advances a DaemonSet rollout by one pod when unresponsive nodes block it.
     /// - Returns: Whether only the unresponsive nodes remain.
     private func passSilentNodes(
-        _ set: JSONValue, in namespace: String, _ cluster: any ClusterAccess, _ lines: ProgressOnChange
+        _ set: JSONValue, pods: [PodObservation], _ cluster: any ClusterAccess, _ lines: ProgressOnChange
     ) async throws -> Bool {
         let silent = try await cluster.silentNodes()
         guard !silent.isEmpty else { return false }
-        let pods = try await cluster.pods(namespace: namespace)
         switch DaemonSetRemainder(set, pods: pods, silent: silent) {
         case .waiting: return false
         case .replace(let pod):
