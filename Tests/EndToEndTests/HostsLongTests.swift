@@ -6,15 +6,13 @@ import Testing
 @Suite("HostsLongTests", .tier(.long), .serialized, .harness("hosts-long"), .needsMachines)
 struct HostsLongTests {
     /// There is no spare, so each machine's host is known.
-    /// These commands meet dead hosts. `HostsClusterTests` checks that hosts which respond share their logins.
-    private static let jumpLoginLimit = 12
     private static let workers: [HostsMock.Host] = [.w1, .w2]
 
     @Test("a cluster survives hosts that are disconnected, rebooted, rolled, killed and reinstalled, and the loss of its store")
     func clusterSurvivesHostFailures() async throws {
         try await withHarness { harness in
             try await HostsMock.with(harness, hosts: HostsMock.Host.controlPlane + Self.workers) { mock in
-                let cluster = HostsCluster(mock: mock, jumpLoginLimit: Self.jumpLoginLimit)
+                let cluster = HostsCluster(mock: mock)
                 var found = try await HostsBaseline(mock)
                 try cluster.writeSpec(workers: Self.workers)
                 try await cluster.slipway("create", "cluster", cluster.name, "-f", cluster.specFile, "--yes").expect(0)
@@ -28,10 +26,10 @@ struct HostsLongTests {
 
                 try await expectRollWithoutFailure(traffic)
                 try await traffic.remove()
-                try await expectCutSurvived(cluster)
+                try await expectCutSurvived(cluster.withDeadHost)
                 try await expectStopAndStart(cluster)
-                try await expectDeadWorkerComesBackAsNew(cluster)
-                try await expectControlPlaneRunsOnTwoHosts(cluster)
+                try await expectDeadWorkerComesBackAsNew(cluster.withDeadHost)
+                try await expectControlPlaneRunsOnTwoHosts(cluster.withDeadHost)
 
                 let old = try await cluster.machine(on: .w1)
                 try await mock.cause(.reinstall, .w1)
@@ -41,7 +39,7 @@ struct HostsLongTests {
                 try await expectJoinsAsNew(cluster, after: old)
 
                 try await expectRecovered(cluster)
-                try await expectDeletedAroundADeadHost(cluster)
+                try await expectDeletedAroundADeadHost(cluster.withDeadHost)
                 try await found.expectUnchanged(mock.hosts)
             }
         }
@@ -51,7 +49,7 @@ struct HostsLongTests {
     func deadHostIsRemovedAndReturnsWithItsVolume() async throws {
         try await withHarness { harness in
             try await HostsMock.with(harness, hosts: HostsMock.Host.controlPlane) { mock in
-                try await DeadHostStory(cluster: HostsCluster(mock: mock, name: "rack", jumpLoginLimit: Self.jumpLoginLimit)).run()
+                try await DeadHostStory(cluster: HostsCluster(mock: mock, name: "rack")).run()
             }
         }
     }

@@ -12,6 +12,13 @@ struct HostsCluster: Sendable {
     /// How often a command may log in to the jump host. Each attempt to reach a dead host takes a login of its own.
     var jumpLoginLimit = 3
 
+    /// The same cluster, for commands that try to reach a dead host.
+    var withDeadHost: HostsCluster {
+        var cluster = self
+        cluster.jumpLoginLimit = 12
+        return cluster
+    }
+
     var harness: Harness { mock.harness }
     var store: String { "\(harness.folder)/state-\(name)\(computer)" }
     var specFile: String { "\(harness.folder)/\(name).yaml" }

@@ -56,6 +56,7 @@ struct DeadHostStory {
     }
 
     private func removeDeadHost() async throws {
+        let cluster = cluster.withDeadHost
         try await mock.cause(.kill, .cp3)
         try await cluster.slipway("validate", "cluster", name, "-o", "json").expect(2).expect(saying: Self.advice)
         let failure = try await cluster.update().expect(69)
@@ -86,6 +87,7 @@ struct DeadHostStory {
 
     /// The reboot takes etcd's quorum away for a while.
     private func patch() async throws {
+        let cluster = cluster.withDeadHost
         let bootID = "cat /proc/sys/kernel/random/boot_id"
         try await mock.offerKernelUpgrade(to: .cp2)
         let before = try await mock.on(.cp2, bootID)
@@ -98,6 +100,7 @@ struct DeadHostStory {
     }
 
     private func changeAddress() async throws {
+        let cluster = cluster.withDeadHost
         let old = try await cluster.machine(on: .cp3)
         try await mock.on(
             .cp3,
