@@ -190,17 +190,46 @@ import Testing
 
     @Test(arguments: 1...3) func deepCheckTriesEveryNodeAndBlamesDNSForAWrongAnswer(ordinal: Int) async throws {
         try await Self.three.copy { harness in
-            var state = try await harness.state()
-            state.desired.spec.addons = [AddonSpec(name: AddonSpec.dns)]
             harness.simulator.machine("demo-nodes-a-\(ordinal)") { $0.faults = [.staleDNS] }
-            let clients = ClusterClients(
-                try harness.context.infrastructure(state.place), secrets: try await harness.store.readSecrets("demo"),
-                run: harness.clock.context)
-            let check = DeepCheck(
-                clients: clients, access: try await clients.api.access(state), state: state, run: harness.clock.context, say: { _ in })
-            let problems = try await check.adding(to: ValidationReport(cluster: "demo", isHealthy: true, conditions: [])).distinctProblems
+            let problems = try await Self.deepProblems(in: harness)
             #expect(problems.map(\.address) == ["addon/dns"] && problems.first?.remedy.contains("logs") == true, "\(problems)")
         }
+    }
+
+    @Test func deepCheckNamesAMachineThatRunsNoScript() async throws {
+        try await Self.three.copy { harness in
+            let problems = try await Self.deepProblems(in: harness, silencing: "demo-nodes-a-2")
+            #expect(problems.map(\.address) == ["host/demo-nodes-a-2"], "\(problems)")
+            #expect(problems.first?.remedy.contains("get events") == false)
+        }
+    }
+
+    /// A host client that can't reach one machine, whose node stays ready.
+    private struct PartlyReachableHosts: HostAccess {
+        let base: any HostAccess
+        let silent: String?
+
+        func run(_ script: HostScript, on host: HostEndpoint, input: [UInt8], timeout: Duration) async throws -> HostResult {
+            guard host.machine != silent else { throw SlipwayError(.unreachable, doing: "connecting", cause: "connection refused") }
+            return try await base.run(script, on: host, input: input, timeout: timeout)
+        }
+
+        func upload(_ content: HostFileContent, to path: String, mode: UInt16, on host: HostEndpoint, timeout: Duration) async throws {
+            try await base.upload(content, to: path, mode: mode, on: host, timeout: timeout)
+        }
+
+        func close() async { await base.close() }
+    }
+
+    private static func deepProblems(in harness: Harness, silencing machine: String? = nil) async throws -> [ValidationReport.Problem] {
+        var state = try await harness.state()
+        state.desired.spec.addons = [AddonSpec(name: AddonSpec.dns)]
+        var infrastructure = try harness.context.infrastructure(state.place)
+        infrastructure.hosts = PartlyReachableHosts(base: infrastructure.hosts, silent: machine)
+        let clients = ClusterClients(infrastructure, secrets: try await harness.store.readSecrets("demo"), run: harness.clock.context)
+        let check = DeepCheck(
+            clients: clients, access: try await clients.api.access(state), state: state, run: harness.clock.context, say: { _ in })
+        return try await check.adding(to: ValidationReport(cluster: "demo", isHealthy: true, conditions: [])).distinctProblems
     }
 
     @Test func sampleOfALargePoolRotates() async throws {

@@ -51,8 +51,7 @@ struct DeepCheck: Sendable {
             outcome = .success(found.joined().uniqued())
         } catch let error as SlipwayError {
             if Self.isPolicy(error.cause) { refusal = error.cause }
-            let remedy: Advice = "see what refused it: \(command: "\(state.kubectl) get events --namespace \(options.namespace)")"
-            outcome = .success([Problem(Address(.cluster, state.name), "the test failed while \(error.doing): \(error.cause)", remedy)])
+            outcome = .success([problem(for: error)])
         } catch {
             outcome = .failure(error)
         }
@@ -61,6 +60,16 @@ struct DeepCheck: Sendable {
         let paths = "from other nodes\(state.desired.spec.dnsAddress == nil ? " and Services" : ", Services and DNS")"
         let summary = "test pods are reached \(paths)\(hasStorage ? "; a volume mounts" : "")"
         return report.adding([ValidationReport.Condition(name: .deep, summary: summary, problems: try outcome.get())])
+    }
+
+    /// A machine that fails to run a script leaves no event in Kubernetes, so its problem has other advice.
+    private func problem(for error: SlipwayError) -> Problem {
+        let cause = "the test failed while \(error.doing): \(error.cause)"
+        if let address = error.address, address.kind == .host {
+            return Problem(address, cause, error.hint ?? "check the machine: \(slipway: "ssh \(state.name) \(address.name)")")
+        }
+        let events: Advice = "\(command: "\(state.kubectl) get events --namespace \(options.namespace)")"
+        return Problem(Address(.cluster, state.name), cause, "see what refused it: \(events)")
     }
 
     // MARK: Admission
@@ -130,7 +139,7 @@ struct DeepCheck: Sendable {
             PodProbe.listen(in: pod.address, reply: name, then: dns.map { DNSProbe.script($0, service: name).text } ?? "true"), on: pod.node
         )
         guard lookup.exitStatus == 0 else {
-            throw SlipwayError(.failed, doing: "starting a listener on \(pod.node)", cause: lookup.errorText)
+            throw SlipwayError(.failed, at: Address(.host, pod.node), doing: "starting a listener", cause: lookup.errorText)
         }
 
         let client = peer?.node ?? state.machines.controlPlane.first { $0.name != pod.node }?.name ?? pod.node
@@ -190,7 +199,12 @@ struct DeepCheck: Sendable {
     }
 
     private func execute(_ script: HostScript, on machine: String) async throws -> HostResult {
-        try await clients.login.attempt(script, on: machine, state: state, timeout: .seconds(30))
+        do {
+            return try await clients.login.attempt(script, on: machine, state: state, timeout: .seconds(30))
+        } catch var error as SlipwayError {
+            error.address = Address(.host, machine)
+            throw error
+        }
     }
 
     /// A class that retains volumes would keep the test's volume, too.
