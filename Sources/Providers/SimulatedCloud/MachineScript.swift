@@ -26,9 +26,9 @@ enum MachineScript {
 
         switch script {
         case .login, .checkTools, .checkAddress, .checkDiskSpace, .createEtcdUser, .repair, .removeCheckpoints, .reloadUnits,
-            .restartKubelet:
+            .restartKubelet, .installPackages:
             break
-        case .installPackages, .fetchBinaries, .removeOldBinaries, .activateKeeper, .pullImage, .readKubeletStartTime, .relaySocket,
+        case .fetchBinaries, .removeOldBinaries, .activateKeeper, .pullImage, .readKubeletStartTime, .relaySocket,
             .readImagePlatforms, .provider:
             return nil
 
