@@ -12,7 +12,7 @@ struct HostsCluster: Sendable {
     /// How often a command may log in to the jump host. Each attempt to reach a dead host takes a login of its own.
     var jumpLoginLimit = 3
 
-    /// The same cluster, for commands that try to reach a dead host.
+    /// A copy that allows more logins to the jump host. Use it for commands that run while a host is unreachable.
     var withDeadHost: HostsCluster {
         var cluster = self
         cluster.jumpLoginLimit = 12
