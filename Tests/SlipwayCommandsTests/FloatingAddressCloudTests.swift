@@ -140,7 +140,7 @@ import Testing
     @Test func machineWithoutItsPrivateAddressFailsBeforeAnythingIsInstalled() async throws {
         try await Self.one.withCopy { shell in
             var shell = shell
-            shell.hosts = AlteredHosts(simulator: shell.simulator) { request, result in
+            shell.hosts = AlteredHosts(shell.simulator) { request, result in
                 request.name == .checkAddress ? HostResult(exitStatus: 1, output: Array("enp7s0 DOWN".utf8), errorOutput: []) : result
             }
             try await shell.require("set pools.nodes.count=5")

@@ -111,7 +111,7 @@ import Testing
             let machine = try #require(shell.machines(.worker).last).name
             let error = SlipwayError(.failed, doing: "connecting", cause: "it offers host keys ssh-dss", hint: "allow curve25519-sha256")
             var hardened = shell
-            hardened.hosts = AlteredHosts(simulator: shell.simulator) { request, result in
+            hardened.hosts = AlteredHosts(shell.simulator) { request, result in
                 if request.machine == machine { throw error }
                 return result
             }

@@ -204,28 +204,14 @@ import Testing
         }
     }
 
-    /// A host client that can't reach one machine, whose node stays ready.
-    private struct PartlyReachableHosts: HostAccess {
-        let base: any HostAccess
-        let silent: String?
-
-        func run(_ script: HostScript, on host: HostEndpoint, input: [UInt8], timeout: Duration) async throws -> HostResult {
-            guard host.machine != silent else { throw SlipwayError(.unreachable, doing: "connecting", cause: "connection refused") }
-            return try await base.run(script, on: host, input: input, timeout: timeout)
-        }
-
-        func upload(_ content: HostFileContent, to path: String, mode: UInt16, on host: HostEndpoint, timeout: Duration) async throws {
-            try await base.upload(content, to: path, mode: mode, on: host, timeout: timeout)
-        }
-
-        func close() async { await base.close() }
-    }
-
     private static func deepProblems(in harness: Harness, silencing machine: String? = nil) async throws -> [ValidationReport.Problem] {
         var state = try await harness.state()
         state.desired.spec.addons = [AddonSpec(name: AddonSpec.dns)]
         var infrastructure = try harness.context.infrastructure(state.place)
-        infrastructure.hosts = PartlyReachableHosts(base: infrastructure.hosts, silent: machine)
+        infrastructure.hosts = AlteredHosts(infrastructure.hosts) { request, result in
+            guard request.machine != machine else { throw SlipwayError(.unreachable, doing: "connecting", cause: "connection refused") }
+            return result
+        }
         let clients = ClusterClients(infrastructure, secrets: try await harness.store.readSecrets("demo"), run: harness.clock.context)
         let check = DeepCheck(
             clients: clients, access: try await clients.api.access(state), state: state, run: harness.clock.context, say: { _ in })

@@ -65,7 +65,7 @@ struct ForgedRun: Sendable {
             }
             let recorder = Recorder()
             var shell = honest
-            shell.hosts = AlteredHosts(simulator: simulator) { request, truth in
+            shell.hosts = AlteredHosts(simulator) { request, truth in
                 let (name, sent) = (request.machine, Data(request.script.utf8) + Data(request.input))
                 guard name != worker.name else {
                     recorder.sentToWorker.withLock { $0.append(sent) }

@@ -1,6 +1,7 @@
 import Bootstrap
 import ClusterModel
 import SimulatedCloud
+import TestSupport
 import Testing
 
 /// What a worker prints is about that worker alone, has a limited size, and never becomes part of a suggested command.
@@ -8,7 +9,7 @@ import Testing
     /// Returns a shell in which `alter` replaces the workers' responses.
     private func altering(_ shell: Shell, _ alter: @escaping @Sendable (AlteredHosts.Request, HostResult) -> HostResult) -> Shell {
         var altered = shell
-        altered.hosts = AlteredHosts(simulator: shell.simulator) { $0.machine.hasPrefix("demo-apps-") ? alter($0, $1) : $1 }
+        altered.hosts = AlteredHosts(shell.simulator) { $0.machine.hasPrefix("demo-apps-") ? alter($0, $1) : $1 }
         return altered
     }
 
