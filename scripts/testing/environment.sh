@@ -4,6 +4,8 @@
 
 # shellcheck disable=SC2034,SC2154 # variables are shared with lib.sh, runner.sh and the scripts that source this
 
+# The clone in which the long suites build the package and the tarball.
+readonly long_sources=$cache/long-sources
 mirror= # of Kubernetes
 commit=$(git --git-dir="$root/.git" rev-parse --verify --quiet HEAD 2>/dev/null) || true
 
