@@ -36,10 +36,13 @@ count_log() {
     END { print all + 0, failed + 0, skipped + 0 }' "$1"
 }
 
-# The first issues in a log, each with what it was: few lines, as they are the last that is seen of a run.
+# Prints the first issues in a log. Of a long description, it keeps the end, where a program's output says why it failed.
 first_issues() {
-  grep -E -A 2 '^[^ ]+ Test .*recorded an issue' "$1" | grep -vE '^(--|◇|✔)|^[^ ]+ (Test|Suite) .* failed after' | cut -c 1-300 |
-    head -n 12 | indent || true
+  awk '
+    function flush(  i) { for (i = (count > 4 ? count - 3 : 1); i <= count; i++) print kept[i]; count = 0 }
+    /^[^ ]+ (Test|Suite) / { flush(); is_issue = /recorded an issue/; if (is_issue) print; next }
+    is_issue { kept[++count] = $0 }
+    END { flush() }' "$1" | cut -c 1-300 | head -n 12 | indent || true
 }
 
 # Prints the five slowest tests in a report, if they took a second or more.
