@@ -48,6 +48,7 @@ struct ApplicationWait: Sendable {
         let lines = ProgressOnChange(context.progress)
         var start = context.run.now()
         var lastAnswer = start
+        var scheduling = SchedulingRetry()
         while true {
             do {
                 guard let obstacle = try await RunContext.waiting(check) else { return true }
@@ -62,6 +63,7 @@ struct ApplicationWait: Sendable {
                 let waited = lastAnswer.timeIntervalSince(start)
                 if givesUp, waited >= Double(drain.timeout.value) { return false }
                 if !givesUp { try await refuseIfOverdue(obstacle, doing: doing, waited: waited) }
+                if case .pods(let status, _, _, _) = obstacle { try await scheduling.retryIfDue(status, waited: waited, self) }
             } catch let error as SlipwayError where error.retry == .transient {
                 guard context.run.now().timeIntervalSince(lastAnswer) < outageTimeout else { throw error }
                 lines.report(error.cause)
