@@ -53,7 +53,7 @@ extension ApplicationGuard {
             let awaitable = action == .drain ? holders.subtracting(returnPoints.dependent) : holders.intersection(state.inStep)
             let restarting = state.restarting.filter { $0.key != node && $0.value.contains(status.application) }
             if let other = awaitable.union(restarting.keys).min() {
-                return .turn(state.change, "\(status.application) has its other pods on \(other), which goes first")
+                return .turn(state.change, Self.turnProblem(status, first: other))
             }
             // An eviction holds back the last pod by itself, until a replacement is ready. A DaemonSet's pod has none.
             if isLast, !holders.isEmpty || status.application.isDaemonSet && action != .restart {
@@ -113,6 +113,11 @@ extension ApplicationGuard {
             var held: [(pod: PodObservation, obstacle: ApplicationWait.Obstacle)] = []
             for status in statuses {
                 let pods = groups[status.application] ?? []
+                if let other = state.ledger.earlierHolder(of: status, before: node), !isAnnounced(status.application, on: node) {
+                    let problem = Self.turnProblem(status, first: other)
+                    held += pods.map { ($0, .pods(status, problem, isProgressing: !state.failed.contains(other))) }
+                    continue
+                }
                 state.ledger.reserve(pods, status, on: node)
                 if state.ledger.nodesWithoutKubelet.contains(node), state.earlierPods[node]?[status.application] == nil {
                     state.earlierPods[node, default: [:]][status.application] = status.pods.map { Set($0.map(\.uid)) }
@@ -171,6 +176,10 @@ extension ApplicationGuard {
         }
         // Another step may have reserved a node's pods and stopped its kubelet in the meantime.
         if let node = survivors().intersection(stopped.compactMap(\.self)).min() { throw KubeletCheck.stalePlan(stoppedOn: node) }
+    }
+
+    private static func turnProblem(_ status: ApplicationStatus, first node: String) -> String {
+        "\(status.application) has its other pods on \(node), which goes first"
     }
 
     private static func lastPodProblem(_ status: ApplicationStatus, on node: String) -> String {

@@ -55,6 +55,15 @@ struct PodLedger: Sendable {
         wanted(status) > 1 && available(status, to: node)?.contains { $0.node != node } == false
     }
 
+    /// Returns the node that goes first if this one has the application's last free pods and hasn't reserved them, because they became
+    /// ready after its cordon. If it reserved them now, each node would keep its pods for the sake of the other.
+    func earlierHolder(of status: ApplicationStatus, before node: String) -> String? {
+        guard accounts[status.application]?.reserved[node] == nil, !nodesWithoutKubelet.contains(node), isLast(status, on: node) else {
+            return nil
+        }
+        return holders(of: status.application, besides: node).min()
+    }
+
     /// Returns why a StatefulSet's member can't be evicted yet. Otherwise it counts as gone for the other members from now on.
     /// - Parameter usual: the number of pods that were ready when the change began.
     mutating func claimTurn(of pod: PodObservation, _ status: ApplicationStatus, usual: Int) -> String? {
