@@ -87,13 +87,19 @@ extension Validation.View {
         return isRunning && !entry.hasNeverServed ? update : repair(.kubelet, on: entry.name)
     }
 
+    private func podNetworkRemedy(on node: String) -> Advice {
+        "network.provider is none, so install a pod network, or see why its pod doesn't work on this node: "
+            + "\(command: "\(state.kubectl) get pods --all-namespaces --field-selector spec.nodeName=\(node)")"
+    }
+
     private func health(_ node: NodeObservation, of entry: MachineEntry) -> [Problem] {
         let address = Address(.node, node.name)
         var problems: [Problem] = []
         if !node.isReady {
-            let ready = node.conditions.first { $0.type == "Ready" }
-            problems.add(
-                address, "the node is not ready: \(ready?.message ?? "no condition was reported")", repair(.kubelet, on: entry.name))
+            let message = node.conditions.first { $0.type == "Ready" }?.message ?? "no condition was reported"
+            let lacksNetwork = !desired.spec.network.connectsPods && message.contains("NetworkPluginNotReady")
+            let remedy = lacksNetwork ? podNetworkRemedy(on: entry.name) : repair(.kubelet, on: entry.name)
+            problems.add(address, "the node is not ready: \(message)", remedy)
         }
         // Other conditions are informational, and newer releases add more of them.
         let faults: Set = ["MemoryPressure", "DiskPressure", "PIDPressure", "NetworkUnavailable"]
