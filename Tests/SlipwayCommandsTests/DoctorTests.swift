@@ -48,6 +48,21 @@ import Testing
         #expect(run.code == 2 && run.output.contains("HCLOUD_TOKEN") && run.output.contains(/cloud +FAILED/), "\(run)")
     }
 
+    @Test(.enabled(if: S3Server.python != nil, "$SLIPWAY_TEST_S3_PYTHON names a Python with the server"))
+    func onlyTheUsersOwnAddressGetsAWarning() async throws {
+        let server = try await S3Server.started()
+        let environment = server.environment.merging(["AWS_ENDPOINT_URL": server.url]) { $1 }
+        try await Program.with { program in
+            let sample = try await program.run("slipway doctor --cloud aws --assets absent -o json", environment: environment)
+            #expect(sample.output.contains("AWS will charge") && !sample.output.contains("access.ssh"), "\(sample)")
+            let own = try await program.run(
+                "slipway init --cloud aws --access 192.168.1.20/32; slipway doctor -f cluster.yaml --assets absent -o json",
+                environment: environment)
+            #expect(own.output.contains("access.ssh has only 192.168.1.20"), "\(own)")
+        }
+        withExtendedLifetime(server) {}
+    }
+
     @Test(arguments: [("--state", "state"), ("--key-file", "key"), ("--passphrase-file", "key")])
     func unusableStoreOrKeyFails(option: String, check: String) async throws {
         try await Shell.with { shell in

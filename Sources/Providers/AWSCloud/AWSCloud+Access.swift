@@ -16,9 +16,8 @@ extension AWSCloud {
             ("access.api", spec.access.api, spec.cloud.aws?.apiPrefixLists, desired.hasPublicAPI),
         ]
         return entrances.compactMap { field, ranges, lists, isPublic in
-            guard isPublic, (lists ?? []).isEmpty, ranges.allSatisfy({ range in unroutable.contains { $0.contains(range) } }) else {
-                return nil
-            }
+            let isUnroutable = !ranges.isEmpty && ranges.allSatisfy { range in unroutable.contains { $0.contains(range) } }
+            guard isPublic, (lists ?? []).isEmpty, isUnroutable else { return nil }
             return "\(field) has only \(ranges.map(\.description).joined(separator: ", ")), which can't connect over the internet: "
                 + "use your public address (curl https://checkip.amazonaws.com)"
         }

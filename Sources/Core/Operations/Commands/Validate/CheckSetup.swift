@@ -49,20 +49,24 @@ public struct CheckSetup: Sendable {
         checks.append(keyCheck)
         let cluster = state.map { spec.resolved(as: $0.desired) } ?? spec
         let remote: [@Sendable () async throws -> [SetupCheck]] = [
-            { try await checkCloud(cluster, state: state) }, { [try await check("assets") { try await findAssets(cluster, in: source) }] },
+            { try await checkCloud(cluster, isSample: isSample, state: state) },
+            { [try await check("assets") { try await findAssets(cluster, in: source) }] },
         ]
         return checks + (try await remote.concurrentMap { try await $0() }).joined()
     }
 
-    private func checkCloud(_ cluster: Cluster, state: ClusterState?) async throws -> [SetupCheck] {
+    private func checkCloud(_ cluster: Cluster, isSample: Bool, state: ClusterState?) async throws -> [SetupCheck] {
         let traits = cluster.spec.cloud.provider.traits
+        var advised = cluster
+        // A sample's addresses are placeholders, which the user hasn't chosen.
+        if isSample { (advised.spec.access.api, advised.spec.access.ssh) = ([], []) }
         var warnings: [String] = []
         let result = try await check("cloud") {
             let cloud = try context.infrastructure(state?.place(towards: cluster) ?? cluster.spec.place).cloud
             var existing: Set<MachineKind> = []
             if let state { existing = try await context.existingKinds(of: state) }
             let shortages = try await cloud.preflight(cluster, existing: existing)
-            warnings = try await cloud.warnings(on: cluster) + shortages.warnings.map(\.text)
+            warnings = try await cloud.warnings(on: advised) + shortages.warnings.map(\.text)
             if let state {
                 _ = try await cloud.observe(stored: state)
             } else {
