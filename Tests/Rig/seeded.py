@@ -76,6 +76,11 @@ def is_refusal_right(cluster: Cluster, refused: list[Object]) -> bool:
     return run.code == 77 or bool(passing & cluster.monitor.dips.keys()) or not holds_within(6, lambda: not cluster.monitor.harmed())
 
 
+def warns_of_a_wait(plan: Object) -> bool:
+    is_stuck = any(outage["cause"] in ("no-room", "blocked") for outage in plan.get("outages", []))
+    return is_stuck or any("Budget" in text for text in plan["warnings"])
+
+
 def roll(cluster: Cluster, seed: int) -> list[str]:
     """Returns the outcome, followed by any faults."""
     random = Random(seed)
@@ -94,10 +99,13 @@ def roll(cluster: Cluster, seed: int) -> list[str]:
     if refused := [outage for outage in outages if outage["needsConsent"]]:
         assert cluster.roll().code == 77 and cluster.workers() == before, "the command didn't refuse as its preview said"
         return ["refused"] + ([] if is_refusal_right(cluster, refused) else ["wrong refusal"])
-    is_warned = any(outage["cause"] in ("no-room", "blocked") for outage in outages) or any("Budget" in text for text in plan["warnings"])
+    is_warned = warns_of_a_wait(plan)
     run = disturbed_roll(cluster, random, web)
     if run.code < 0:
-        outages += cluster.preview().get("outages", [])
+        # An eviction that the kill has cut off uses up its budget for two real minutes, which is longer than a drain on the fast clock.
+        plan = cluster.preview()
+        outages += plan.get("outages", [])
+        is_warned |= warns_of_a_wait(plan)
         run = cluster.roll()
     found = [("rolled" if run.code == 0 else "stuck") + (" after a warning" if is_warned else " without a warning")]
     if run.code == 0 and cluster.monitor.harmed():

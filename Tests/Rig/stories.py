@@ -152,6 +152,23 @@ def strict_spread(cluster: Cluster) -> None:
 
 
 @story
+def scheduler_misses_a_deletion(cluster: Cluster) -> None:
+    """The scheduler's race can't be forced, so a second empty node stands in for the one that it still counts."""
+    def count_a_gone_node(line: str) -> None:
+        if re.search("start +drain-node node/rig-nodes-a-1", line):
+            node = {"metadata": {"name": "gone", "labels": {HOST: "gone"}}, "spec": {"unschedulable": True}}
+            cluster.api.send("POST", "/api/v1/nodes", node)
+        if "replaced the pending pod" in line:
+            cluster.api.send("DELETE", "/api/v1/nodes/gone")
+
+    cluster.create(nodes=(2, "small"))
+    cluster.deploy(App("web", 4, is_spread=True))
+    cluster.resize("medium")
+    expect_clean_roll(cluster, "medium", count_a_gone_node)
+    assert "replaced the pending pod" in cluster.transcript[-1]
+
+
+@story
 def standby(cluster: Cluster) -> None:
     cluster.create(nodes=(2, "small"))
     app = App("vault", 2, "StatefulSet", is_apart=True, is_ordered=False, has_standbys=True)
