@@ -72,6 +72,8 @@ extension RandomScenario {
             guard let olderStore else { return }
             log.append("the store was replaced by an older copy")
             specInFile = try await harness.store.readState("demo")?.desired ?? specInFile
+            // Only the store knew of the unfinished restore. Its data is still in the backup.
+            notes.subtract(unrestoredNotes)
             try FileManager.default.removeItem(atPath: "\(harness.folder)/state")
             try FileManager.default.createDirectory(atPath: "\(harness.folder)/state", withIntermediateDirectories: false)
             try olderStore.write(to: "\(harness.folder)/state")

@@ -18,6 +18,8 @@ struct RandomScenario {
     var generator: SeededGenerator
     /// Objects that users wrote, which must survive.
     var notes: Set<String> = []
+    /// Those of them that a restore has yet to bring back.
+    var unrestoredNotes: Set<String> = []
     /// An earlier copy of the store. It is discarded when a backup is taken, so that going back to it never loses one.
     var olderStore: FolderCopy?
     var wasStoreReplaced = false
@@ -187,7 +189,11 @@ struct RandomScenario {
         let there = try await BackupStore("demo", in: harness.store).records(uid: state?.uid)
         if there.count != backedUp.count || deletes { olderStore = nil }
         backedUp = there.map(\.cluster.uid)
-        if let restored, let copy = copies[restored] { notes = Set(copy.objects.keys.filter { $0.contains("/note-") }) }
+        if let restored, let copy = copies[restored] {
+            notes = Set(copy.objects.keys.filter { $0.contains("/note-") })
+            unrestoredNotes = notes
+        }
+        unrestoredNotes.subtract(harness.contents.networks.values.flatMap(\.objects.keys))
         guard deletes, state?.deleting != false else { return }
         notes = []
         // The next cluster of this name numbers its machines from the start.
