@@ -5,6 +5,7 @@ import os
 import re
 import subprocess
 import sys
+import tempfile
 import threading
 import time
 
@@ -60,10 +61,12 @@ class Controller:
             print(f"controller: {text}", file=sys.stderr, flush=True)
 
     def kubectl(self, *arguments: str, text: str = "") -> Object:
-        """Callers use --raw, with which kubectl needs no discovery and writes no cache."""
+        """Callers use --raw, with which kubectl needs no discovery."""
         command = [self.options["kubectl"], f"--kubeconfig={self.options['kubeconfig']}", "--request-timeout=5s", *arguments]
         environment = {key: value for key, value in os.environ.items() if not key.lower().endswith("_proxy")}
-        done = subprocess.run(command, input=text, capture_output=True, text=True, timeout=20, env=environment)
+        # Some builds of kubectl write a cache there, whatever their options say.
+        with tempfile.TemporaryDirectory(prefix="slipway-kubectl-") as home:
+            done = subprocess.run(command, input=text, capture_output=True, text=True, timeout=20, env=environment | {"HOME": home})
         if done.returncode != 0:
             raise Setback(f"kubectl {arguments[0]} failed: {done.stderr.strip()}")
         return json.loads(done.stdout)
