@@ -36,12 +36,12 @@ count_log() {
     END { print all + 0, failed + 0, skipped + 0 }' "$1"
 }
 
-# Prints the first issues in a log. Of a long description, it keeps the end, where a program's output says why it failed.
+# Prints the first issues in a log. Of a long description, it keeps the first line and the end, where a program's output says why it failed.
 first_issues() {
   awk '
-    function flush(  i) { for (i = (count > 4 ? count - 3 : 1); i <= count; i++) print kept[i]; count = 0 }
-    /^[^ ]+ (Test|Suite) / { flush(); is_issue = /recorded an issue/; if (is_issue) print; next }
-    is_issue { kept[++count] = $0 }
+    function flush(  i) { for (i = 1; i <= count; i++) if (i == 1 || i > count - 3) print kept[i]; count = 0 }
+    is_issue && /^(↳| )/ { kept[++count] = $0; next }
+    { flush(); is_issue = /^[^ ]+ Test .*recorded an issue/; if (is_issue) print }
     END { flush() }' "$1" | cut -c 1-300 | head -n 12 | indent || true
 }
 
