@@ -141,7 +141,7 @@ struct MatrixCase: Sendable, CustomStringConvertible {
             command == .rollMachine && change == .none
             || [.upgrade, .rollAll].contains(command) && change != .sizeInPlace && !isMovingTheOnlyControlPlaneNode
         if situation.isLasting, hasAPI, createsMachines, replaces, run.code != 0 || shell.simulator.with({ $0.machines[machine] != nil }) {
-            found.append("blocked: \(machine) wasn't replaced (exit code \(run.code))")
+            found.append("blocked: \(machine) wasn't replaced (exit code \(run.code)): \(run.messages.suffix(1000))")
         }
         if command == .serve, change == .none, createsMachines, [.workerGone, .workerStopped, .workerHung].contains(situation) {
             let working = shell.simulator.with {
@@ -194,7 +194,7 @@ struct MatrixCase: Sendable, CustomStringConvertible {
         var followed: [[String]] = []
         while let advice = Self.advice(in: answer.messages) {
             guard followed.count + advice.count <= 3, !advice.contains(where: followed.contains) else {
-                return ["advice: it leads nowhere: \(followed + advice)"]
+                return ["advice: it leads nowhere: \(followed + advice) \(answer.messages.suffix(1000))"]
             }
             followed += advice
             if answer.messages.contains("systemctl poweroff") {
