@@ -100,6 +100,25 @@ import Testing
         }
     }
 
+    @Test(arguments: [true, false]) func missingWorkerGetsTheNewReleaseAfterTheControlPlane(isLost: Bool) async throws {
+        try await Self.one.copy { harness in
+            var wanted = Self.cluster(controlPlane: 1)
+            wanted.spec.kubernetesVersion = Self.new
+            if isLost {
+                let worker = try #require(try await harness.state().machines.values.first { $0.role == .worker })
+                harness.simulator.with { $0.machines[worker.name] = nil }
+            } else {
+                wanted.spec.pools[0].count = 3
+            }
+            harness.simulator.changes.clear()
+            _ = try await RollCluster(harness.context)("demo", spec: wanted, yes: true) { _ in }
+            let created = harness.simulator.changes.all("createMachine")
+            #expect(created.map { $0.contains("control-plane") } == [true, false, false] + (isLost ? [] : [false]), "\(created)")
+            #expect(releases(harness) == ["1.36.3"])
+            #expect(try await harness.validate() == [:])
+        }
+    }
+
     /// Storing a new version changes no machine, and an update keeps each machine's release.
     @Test func updateDoesNotStartUpgrade() async throws {
         try await Self.three.copy { harness in

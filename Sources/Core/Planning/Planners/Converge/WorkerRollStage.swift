@@ -14,6 +14,10 @@ struct WorkerRollStage {
     func plan() throws {
         var arrived = arrivalsBeforeDownMachines
         for changeSet in fleet.poolChanges {
+            // A worker must never be newer than an API server.
+            for machine in changeSet.added where changeSet.addsAfterUpgrade {
+                builder.amend(Step.id(Address(.machine, machine.name), .createMachine)) { $0.after += controlPlane.settled }
+            }
             let staying: [String] = changeSet.budget == nil ? [] : (changeSet.kept + changeSet.added).map(\.name)
             let settled = staying.filter { !isBroken($0) }.compactMap { builder.admission(of: $0) }
             for machine in changeSet.lost + changeSet.leaving.filter(isRemovedImmediately) {

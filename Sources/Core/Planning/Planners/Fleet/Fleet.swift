@@ -51,8 +51,13 @@ struct Fleet {
         // Roll workers after the control plane, even if that is deferred, because a worker must never be newer than an API server.
         var scope = scope
         if case .roll = scope, controlPlaneChanges.deferral != nil { scope = .grow }
+        var finishesUpgrade = false
+        if case .roll = scope { finishesUpgrade = state.heldVersion != nil && controlPlaneChanges.isUpgraded }
         for pool in desired.spec.pools {
-            poolChanges.append(try PoolChanges(pool.name, spec: pool, input: input, scope: limited(scope, to: pool.name), ranges: &ranges))
+            poolChanges.append(
+                try PoolChanges(
+                    pool.name, spec: pool, input: input, scope: limited(scope, to: pool.name), finishesUpgrade: finishesUpgrade,
+                    ranges: &ranges))
         }
         let known = Set(desired.spec.pools.map(\.name) + [MachineRole.controlPlanePool, MachineRole.bastionPool])
         for pool in Set(state.machines.map(\.value.pool)).subtracting(known).sorted() {

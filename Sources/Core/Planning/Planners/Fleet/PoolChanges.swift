@@ -11,6 +11,8 @@ struct PoolChanges {
     private(set) var kept: [DesiredMachine] = []
     /// The machines to create.
     private(set) var added: [DesiredMachine] = []
+    /// Whether `added` gets a release that this plan first installs on the control plane.
+    let addsAfterUpgrade: Bool
     /// The machines that the cloud no longer has.
     private(set) var lost: [Retirement] = []
     /// The existing machines to delete with no replacement pending, because they are surplus or their pool was removed.
@@ -41,11 +43,16 @@ struct PoolChanges {
     /// All machines that exist once the plan is applied, including old ones that stay for now.
     var machines: [DesiredMachine] { kept + added + swaps.map(\.new) }
 
-    /// - Parameter spec: The pool's spec, or nil if the pool was removed, in which case all its machines are deleted.
+    /// - Parameters:
+    ///   - spec: The pool's spec, or nil if the pool was removed, in which case all its machines are deleted.
+    ///   - finishesUpgrade: Whether the plan gives the last control plane node the spec's release.
     /// - Throws: `.unreachable` if a machine's status is unknown, `.refused` if the budget allows no progress, or `.invalidSpec` if the pod
     ///   range is exhausted.
-    init(_ pool: String, spec: PoolSpec?, input: PlanningInput, scope: ChangeScope, ranges: inout PodRanges) throws {
+    init(
+        _ pool: String, spec: PoolSpec?, input: PlanningInput, scope: ChangeScope, finishesUpgrade: Bool = false, ranges: inout PodRanges
+    ) throws {
         self.pool = pool
+        addsAfterUpgrade = finishesUpgrade
         isInSpec = spec != nil
         count = spec?.count ?? 0
         var members: [Member] = []
@@ -173,7 +180,8 @@ struct PoolChanges {
         let listed = PoolHosts(pool, of: input.desired.spec)
         let going: [DesiredMachine] = spec.scales ? leaving.map(\.entry.design) : []
         var unlisted: [String] = going.filter { listed?.lists($0) == false && !followed.contains($0.name) }.map(\.name)
-        let heldVersion = input.state.heldVersion
+        // A machine that this plan created with the old release would need another rolling update.
+        let heldVersion = addsAfterUpgrade ? nil : input.state.heldVersion
         for index in 0..<min(names.room, scope == .repair ? min(lost.count, lacking) : lacking) {
             var design = try names.next(ranges: &ranges)
             design.replaces = replaceable[spec.scales ? "" : design.zone]?.popLast()?.name
