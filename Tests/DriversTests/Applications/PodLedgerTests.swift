@@ -26,6 +26,18 @@ import Testing
         #expect(ledger.startingReplacement(later, on: "a", existing: [])?.name == "web-5")
     }
 
+    @Test func nodeWithTheLastPodWaitsForAnotherDrainAfterItsOwnReservationHasEnded() {
+        var ledger = PodLedger(stoppedNodes: [], nodesWithoutKubelet: [], pods: [])
+        let (restarted, other) = (pod("web-1", on: "a"), pod("web-2", on: "b"))
+        let before = status(restarted, other)
+        ledger.reserve([restarted], before, on: "a")
+        ledger.reserve([other], before, on: "b")
+        let later = status(pod("web-3", on: "a"), other)
+        #expect(ledger.earlierHolder(of: later, before: "a") == nil, "it still holds a reservation")
+        ledger.release(before.application, on: "a", keepsExpectation: true)
+        #expect(ledger.earlierHolder(of: later, before: "a") == "b")
+    }
+
     @Test func replacementOfAnotherDrainDoesNotStandInForItsOwn() {
         var ledger = PodLedger(stoppedNodes: [], nodesWithoutKubelet: [], pods: [])
         let (own, staying, other) = (pod("web-1", on: "a"), pod("web-2", on: "b"), pod("web-3", on: "c"))

@@ -58,9 +58,8 @@ struct PodLedger: Sendable {
     /// Returns the node that goes first if this one has the application's last free pods and hasn't reserved them, because they became
     /// ready after its cordon. If it reserved them now, each node would keep its pods for the sake of the other.
     func earlierHolder(of status: ApplicationStatus, before node: String) -> String? {
-        guard accounts[status.application]?.reserved[node] == nil, !nodesWithoutKubelet.contains(node), isLast(status, on: node) else {
-            return nil
-        }
+        let reserved = accounts[status.application]?.reserved[node] ?? []
+        guard reserved.isEmpty, !nodesWithoutKubelet.contains(node), isLast(status, on: node) else { return nil }
         return holders(of: status.application, besides: node).min()
     }
 
