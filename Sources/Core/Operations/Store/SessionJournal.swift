@@ -28,6 +28,10 @@ extension Cluster {
         if spec.hasDefaultAddons, let kept = stored.spec.addons?.filter({ !changesNetwork || $0.name != AddonSpec.networkPolicies }) {
             cluster.spec.addons = spec.addons.map { kept.filter { !$0.isOptional } + $0 } ?? kept
         }
+        // The webhook can't work without an issuer, so it is kept only together with one.
+        if spec.cloud.aws?.issuerStore == nil, spec.cloud.aws?.issuerURL == nil, !spec.lists(addon: AddonSpec.podIdentityWebhook) {
+            cluster.spec.addons?.removeAll { $0.name == AddonSpec.podIdentityWebhook }
+        }
         // Without a list, the load balancer comes and goes with its addresses.
         let hasAddresses = spec.cloud.hosts?.loadBalancerAddresses != nil
         if spec.hasDefaultAddons, hasAddresses != (stored.spec.cloud.hosts?.loadBalancerAddresses != nil) {

@@ -23,6 +23,19 @@ import Testing
         return cluster
     }
 
+    @Test func fileWithoutAddonsKeepsTheWebhookOnlyWithAnIssuer() {
+        let issuer = "https://id.example.com"
+        var stored = Self.cluster(issuer)
+        stored.spec.addons = [AddonSpec(name: AddonSpec.dns), AddonSpec(name: AddonSpec.podIdentityWebhook)]
+        func addons(ofFileWith url: String?) -> [String]? {
+            var file = Self.cluster(url)
+            file.spec.addons = nil
+            return file.resolved(as: stored).spec.addons?.map(\.name)
+        }
+        #expect(addons(ofFileWith: issuer) == [AddonSpec.dns, AddonSpec.podIdentityWebhook])
+        #expect(addons(ofFileWith: nil) == [AddonSpec.dns])
+    }
+
     /// Returns the values of a flag, in order, for each API server.
     private static func values(of flag: String, in simulator: Simulator) -> [[String]] {
         let units: [String] = simulator.with { contents in
