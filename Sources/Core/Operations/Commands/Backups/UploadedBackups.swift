@@ -38,7 +38,7 @@ struct UploadedBackups: Sendable {
         let login = try await login(id, of: cluster, context).revealText()
         environment = environment.filter { !$0.key.hasPrefix("AWS_") || $0.key == "AWS_CA_BUNDLE" }
         return environment.merging([
-            "AWS_CONFIG_FILE": "/nonexistent", "AWS_SHARED_CREDENTIALS_FILE": "/nonexistent", "AWS_EC2_METADATA_DISABLED": "true",
+            "AWS_CONFIG_FILE": "/dev/null/none", "AWS_SHARED_CREDENTIALS_FILE": "/dev/null/none", "AWS_EC2_METADATA_DISABLED": "true",
             "AWS_ENDPOINT_URL_S3": endpoint, "AWS_REGION": backups.region ?? BackupSpec.defaultRegion,
             "AWS_ACCESS_KEY_ID": String(login.prefix { $0 != ":" }), "AWS_SECRET_ACCESS_KEY": String(login.drop { $0 != ":" }.dropFirst()),
         ]) { $1 }
