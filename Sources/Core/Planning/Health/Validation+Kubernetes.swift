@@ -88,8 +88,7 @@ extension Validation.View {
     }
 
     private func podNetworkRemedy(on node: String) -> Advice {
-        "network.provider is none, so install a pod network, or see why its pod doesn't work on this node: "
-            + "\(command: "\(state.kubectl) get pods --all-namespaces --field-selector spec.nodeName=\(node)")"
+        "network.provider is none, so install a pod network, or see why its pod doesn't work on this node: \(state.listingPods(on: node))"
     }
 
     private func health(_ node: NodeObservation, of entry: MachineEntry) -> [Problem] {
