@@ -102,7 +102,7 @@ def roll(cluster: Cluster, seed: int) -> list[str]:
     is_warned = warns_of_a_wait(plan)
     run = disturbed_roll(cluster, random, web)
     if run.code < 0:
-        # An eviction that the kill has cut off uses up its budget for two real minutes, which is longer than a drain on the fast clock.
+        # The rerun has its own preview. It may find a budget used up: Kubernetes holds an interrupted eviction for two real minutes.
         plan = cluster.preview()
         outages += plan.get("outages", [])
         is_warned |= warns_of_a_wait(plan)

@@ -18,7 +18,7 @@ struct RandomScenario {
     var generator: SeededGenerator
     /// Objects that users wrote, which must survive.
     var notes: Set<String> = []
-    /// Those of them that a restore has yet to bring back.
+    /// The objects in `notes` that a restore has yet to bring back.
     var unrestoredNotes: Set<String> = []
     /// An earlier copy of the store. It is discarded when a backup is taken, so that going back to it never loses one.
     var olderStore: FolderCopy?

@@ -7,7 +7,7 @@ import Foundation
 /// empty domain, and the next attempt comes five minutes later. A new pod is scheduled at once.
 struct SchedulingRetry {
     /// The seconds that the scheduler gets, which cover its longest back-off.
-    private static let patience = 15.0
+    private static let initialDelay = 15.0
     /// The seconds between two retries. The deletion of another drained Node can be missed too.
     private static let interval = 60.0
 
@@ -15,7 +15,7 @@ struct SchedulingRetry {
 
     /// - Parameter waited: the seconds since the wait began.
     mutating func retryIfDue(_ status: ApplicationStatus, waited: TimeInterval, _ wait: ApplicationWait) async throws {
-        let due = lastRetries[status.application].map { $0 + Self.interval } ?? Self.patience
+        let due = lastRetries[status.application].map { $0 + Self.interval } ?? Self.initialDelay
         guard waited >= due, status.awaitsEmptyDomain else { return }
         lastRetries[status.application] = waited
         guard try await wait.cluster.node(wait.node) == nil else { return }
