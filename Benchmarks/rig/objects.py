@@ -1,6 +1,8 @@
 """Nodes and pods of realistic size. Their digests and IDs differ as real ones do, so they compress no better."""
 
 import hashlib
+import itertools
+from ipaddress import IPv4Network
 
 from api import Object
 from kubelet import now
@@ -9,6 +11,8 @@ from workloads import POOL
 # The label of the pods that have a real controller.
 LIVE = "live"
 ZONE = "topology.kubernetes.io/zone"
+# Each address is used once, because `validate` reports pods that share one.
+POD_RANGE, POD_NUMBERS = IPv4Network("10.244.0.0/14"), itertools.count(1)
 
 
 def digest(text: str) -> str:
@@ -58,7 +62,7 @@ def running_status(pod: Object) -> Object:
     uid = pod["metadata"]["uid"]
     kinds = ["PodReadyToStartContainers", "Initialized", "Ready", "ContainersReady", "PodScheduled"]
     return {
-        "phase": "Running", "startTime": now(), "podIP": f"10.244.{int(uid[:2], 16)}.{int(uid[2:4], 16)}",
+        "phase": "Running", "startTime": now(), "podIP": str(POD_RANGE[next(POD_NUMBERS)]),
         "conditions": [{"type": kind, "status": "True", "lastTransitionTime": now()} for kind in kinds],
         "containerStatuses": [
             {"name": one["name"], "image": one["image"], "imageID": f"{one['image']}@sha256:{digest(one['image'])}", "ready": True,
