@@ -5,8 +5,12 @@ import Testing
 @testable import Drivers
 
 @Suite struct PodLedgerTests {
-    private func pod(_ name: String, on node: String, isReady: Bool = true) -> PodObservation {
-        PodObservation(namespace: "shop", name: name, uid: name, node: node, phase: "Running", isReady: isReady, podIP: nil, labels: [:])
+    private func pod(_ name: String, on node: String, isReady: Bool = true, created: Int = 0) -> PodObservation {
+        var pod = PodObservation(
+            namespace: "shop", name: name, uid: name, node: node, phase: "Running", isReady: isReady, podIP: nil, labels: [:])
+        pod.traits = .init()
+        pod.traits?.created = created
+        return pod
     }
 
     private func status(_ pods: PodObservation...) -> ApplicationStatus {
@@ -24,6 +28,16 @@ import Testing
         let later = status(staying, pod("web-4", on: "b"), pod("web-5", on: "b", isReady: false))
         #expect(ledger.shortfall(later, on: "a") == nil)
         #expect(ledger.startingReplacement(later, on: "a", existing: [])?.name == "web-5")
+    }
+
+    @Test(arguments: [(age: 5, awaited: "web-6"), (age: 600, awaited: nil)] as [(age: Int, awaited: String?)])
+    func replacementOfAPodThatWasStartingDoesNotStandInForAReadyOne(age: Int, awaited: String?) {
+        var ledger = PodLedger(stoppedNodes: [], nodesWithoutKubelet: [], pods: [])
+        let (evicted, staying) = (pod("web-1", on: "a"), pod("web-2", on: "b"))
+        ledger.reserve([evicted], status(evicted, staying, pod("web-4", on: "a", isReady: false, created: 1000 - age)), on: "a")
+        let later = status(staying, pod("web-5", on: "c", created: 1000), pod("web-6", on: "c", isReady: false, created: 1000))
+        #expect(ledger.shortfall(later, on: "a") == nil)
+        #expect(ledger.startingReplacement(later, on: "a", existing: [])?.name == awaited)
     }
 
     @Test func nodeWithTheLastPodWaitsForAnotherDrainAfterItsOwnReservationHasEnded() {

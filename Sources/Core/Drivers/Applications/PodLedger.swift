@@ -8,8 +8,8 @@ struct PodLedger: Sendable {
         var expected: Int
         /// The UIDs of the reserved pods, by node.
         var reserved: [String: Set<String>] = [:]
-        /// The nodes of the pods that weren't ready then, by UID. Those pods replace none of the reserved ones.
-        var unready: [String: String]
+        /// The pods that weren't ready then, by UID. They replace none of the reserved ones.
+        var unready: [String: (node: String?, created: Int)]
         var controller: PodObservation.Controller?
         /// The UID of the member whose eviction was allowed last, in an application that loses one at a time.
         var leaving: String?
@@ -95,7 +95,7 @@ struct PodLedger: Sendable {
     }
 
     /// Returns a replacement that is still starting, but that `shortfall` misses because another pod has become ready: one that wasn't
-    /// ready before, or the replacement for a pod of another node.
+    /// ready before, or its replacement, or the replacement for a pod of another node.
     /// - Parameter existing: the UIDs of the pods that existed when the node's own had ended. Later ones replace those of other nodes.
     func startingReplacement(_ status: ApplicationStatus, on node: String, existing: Set<String>) -> PodObservation? {
         guard let account = accounts[status.application], let pods = status.pods, let ready = available(status, to: node) else {
@@ -106,9 +106,12 @@ struct PodLedger: Sendable {
         if reservedElsewhere > 0, let pod = starting.first(where: { existing.contains($0.uid) }) { return pod }
         guard ready.count + reservedElsewhere < wanted(status) else { return nil }
         let remaining = Set(pods.filter { !$0.isEnding }.map(\.uid))
-        let mayBeHidden =
-            ready.contains { account.unready[$0.uid] != nil } || account.unready.contains { $1 != node && !remaining.contains($0) }
-        return mayBeHidden ? starting.first : nil
+        if ready.contains(where: { account.unready[$0.uid] != nil }) { return starting.first }
+        let replaced = account.unready.filter { !remaining.contains($0.key) }.values
+        // If one of the node's own pods had been unready for long, its replacement may never be ready either.
+        return starting.first { pod in
+            replaced.contains { $0.node != node || Double(pod.created - $0.created) < NewestPod.startTimeout }
+        }
     }
 
     /// Does nothing for a node without kubelet. No other node counts its pods, and no step may wait for them to come back: that can take
@@ -116,7 +119,7 @@ struct PodLedger: Sendable {
     mutating func reserve(_ pods: [PodObservation], _ status: ApplicationStatus, on node: String) {
         guard !nodesWithoutKubelet.contains(node) else { return }
         let ready = status.pods?.count(where: isUp) ?? status.reportedReady
-        let unready = status.pods?.filter { !isUp($0) }.map { ($0.uid, $0.node ?? "") } ?? []
+        let unready = status.pods?.filter { !isUp($0) }.map { ($0.uid, (node: $0.node, created: $0.created)) } ?? []
         var account = accounts[status.application] ?? Account(expected: ready, unready: Dictionary(unready) { first, _ in first })
         account.expected = max(account.expected, ready)
         account.controller = pods.first?.controller ?? account.controller
