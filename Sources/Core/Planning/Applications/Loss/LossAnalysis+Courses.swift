@@ -16,7 +16,7 @@ extension LossAnalysis {
         for (pod, rules) in evictions.doubts { for rule in rules { ignored[rule, default: []].insert(pod) } }
         let likeliest = schedule(evictions, in: loss, luck: nil)
         let main = course(of: fates(after: likeliest, evictions), in: loss, hasAPI: hasAPI)
-        guard hasAPI, dependsOnScheduler(evictions, main) else { return (main.fates, main.findings) }
+        guard hasAPI, dependsOnScheduler(evictions, main), !isOutageAtBest(evictions, in: loss) else { return (main.fates, main.findings) }
 
         var outcomes = [likeliest]
         for luck in Rescheduler.Luck.all { outcomes.append(schedule(evictions, in: loss, luck: luck)) }
@@ -37,7 +37,19 @@ extension LossAnalysis {
     /// Most losses move a few ordinary pods, and it decides nothing whether those find a node.
     private func dependsOnScheduler(_ evictions: Evictions, _ main: Course) -> Bool {
         main.findings.contains { [.application, .webhook].contains($0.kind) && !$0.isOutage } || webhooks.hasConditions
-            || evictions.fates.contains { !budgetsByPod[$0.pod].isEmpty } || evictions.requests.contains { rescheduler.mayPreempt($0.pod) }
+            || mayBreakBudget(evictions) || evictions.requests.contains { rescheduler.mayPreempt($0.pod) }
+    }
+
+    /// Returns whether a budget would be broken if none of the lost pods were replaced.
+    private func mayBreakBudget(_ evictions: Evictions) -> Bool {
+        var lost: [Int: Int] = [:]
+        for fate in evictions.fates { for budget in budgetsByPod[fate.pod] { lost[budget, default: 0] += 1 } }
+        return lost.contains { $0.value > budgets[$0.key].disruptionsAllowed }
+    }
+
+    /// Returns whether there is an outage even if every replacement finds a node. No other course can avoid it then.
+    private func isOutageAtBest(_ evictions: Evictions, in loss: Loss) -> Bool {
+        course(of: evictions.fates, in: loss, hasAPI: true).findings.contains(where: \.isOutage)
     }
 
     private mutating func schedule(_ evictions: Evictions, in loss: Loss, luck: Rescheduler.Luck?) -> Rescheduler.Outcome {
