@@ -16,6 +16,7 @@ final class FleetSituation {
     let control: ControlPlaneChanges
     let mark: EtcdMark
     let poolChanges: [PoolChanges]
+    let finishesUpgrade: Bool
     let bastions: BastionChanges
     /// The machines that regular delivery skips: those changed in place, which get their content after they stop, and those of pools that
     /// are no longer in the spec.
@@ -46,6 +47,7 @@ final class FleetSituation {
         control = fleet.controlPlaneChanges
         mark = ControlPlaneRules.mark(input)
         poolChanges = fleet.poolChanges
+        finishesUpgrade = fleet.finishesUpgrade
         bastions = fleet.bastions
         changedInPlace = Set((fleet.controlPlaneChanges.changes + fleet.poolChanges.flatMap(\.changes)).map(\.machine.entry.name))
             .union(fleet.poolChanges.filter { !$0.isInSpec }.flatMap(\.kept).map(\.name))

@@ -15,7 +15,7 @@ struct WorkerRollStage {
         var arrived = arrivalsBeforeDownMachines
         for changeSet in fleet.poolChanges {
             // A worker must never be newer than an API server.
-            for machine in changeSet.added where changeSet.addsAfterUpgrade {
+            for machine in changeSet.added where fleet.finishesUpgrade {
                 builder.amend(Step.id(Address(.machine, machine.name), .createMachine)) { $0.after += controlPlane.settled }
             }
             let staying: [String] = changeSet.budget == nil ? [] : (changeSet.kept + changeSet.added).map(\.name)

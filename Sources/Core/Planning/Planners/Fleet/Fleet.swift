@@ -7,6 +7,8 @@ struct Fleet {
     var poolChanges: [PoolChanges]
     var controlPlaneChanges: ControlPlaneChanges
     var bastions: BastionChanges
+    /// Whether the plan gives the last control plane node the spec's release, which new workers then get too.
+    private(set) var finishesUpgrade = false
     /// The warnings for a rolling update of only some machines.
     private(set) var selectionWarnings: [Advice] = []
 
@@ -51,12 +53,14 @@ struct Fleet {
         // Roll workers after the control plane, even if that is deferred, because a worker must never be newer than an API server.
         var scope = scope
         if case .roll = scope, controlPlaneChanges.deferral != nil { scope = .grow }
-        var finishesUpgrade = false
-        if case .roll = scope { finishesUpgrade = state.heldVersion != nil && controlPlaneChanges.isUpgraded }
+        let finishesUpgrade = if case .roll = scope { state.heldVersion != nil && controlPlaneChanges.isUpgraded } else { false }
+        self.finishesUpgrade = finishesUpgrade
+        // A machine that this plan created with the old release would need another rolling update.
+        let heldVersion = finishesUpgrade ? nil : state.heldVersion
         for pool in desired.spec.pools {
             poolChanges.append(
                 try PoolChanges(
-                    pool.name, spec: pool, input: input, scope: limited(scope, to: pool.name), finishesUpgrade: finishesUpgrade,
+                    pool.name, spec: pool, input: input, scope: limited(scope, to: pool.name), heldVersion: heldVersion,
                     ranges: &ranges))
         }
         let known = Set(desired.spec.pools.map(\.name) + [MachineRole.controlPlanePool, MachineRole.bastionPool])

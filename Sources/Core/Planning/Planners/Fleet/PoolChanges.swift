@@ -11,8 +11,6 @@ struct PoolChanges {
     private(set) var kept: [DesiredMachine] = []
     /// The machines to create.
     private(set) var added: [DesiredMachine] = []
-    /// Whether `added` gets a release that this plan first installs on the control plane.
-    let addsAfterUpgrade: Bool
     /// The machines that the cloud no longer has.
     private(set) var lost: [Retirement] = []
     /// The existing machines to delete with no replacement pending, because they are surplus or their pool was removed.
@@ -45,14 +43,14 @@ struct PoolChanges {
 
     /// - Parameters:
     ///   - spec: The pool's spec, or nil if the pool was removed, in which case all its machines are deleted.
-    ///   - finishesUpgrade: Whether the plan gives the last control plane node the spec's release.
+    ///   - heldVersion: The release of the machines in `added`, if they can't have the spec's yet.
     /// - Throws: `.unreachable` if a machine's status is unknown, `.refused` if the budget allows no progress, or `.invalidSpec` if the pod
     ///   range is exhausted.
     init(
-        _ pool: String, spec: PoolSpec?, input: PlanningInput, scope: ChangeScope, finishesUpgrade: Bool = false, ranges: inout PodRanges
+        _ pool: String, spec: PoolSpec?, input: PlanningInput, scope: ChangeScope, heldVersion: KubernetesVersion? = nil,
+        ranges: inout PodRanges
     ) throws {
         self.pool = pool
-        addsAfterUpgrade = finishesUpgrade
         isInSpec = spec != nil
         count = spec?.count ?? 0
         var members: [Member] = []
@@ -89,6 +87,7 @@ struct PoolChanges {
                 pool, role: .worker, zones: spec.zones, instanceType: spec.instanceType,
                 market: spec.fallsBack(from: input.fullZones) ? nil : spec.market, input: input, occupied: members.map(\.entry.zone))
             try addMissing(besides: members, among: all, spec: spec, input: input, scope: scope, names: &names, ranges: &ranges)
+            for index in added.indices { added[index].version = heldVersion }
             outdated = Self.outdatedMachines(in: members, spec: spec, input: input)
             if case .roll(let selection) = scope, deferral == nil {
                 try roll(&members, selection: selection, spec: spec, input: input, names: &names, ranges: &ranges)
@@ -180,14 +179,11 @@ struct PoolChanges {
         let listed = PoolHosts(pool, of: input.desired.spec)
         let going: [DesiredMachine] = spec.scales ? leaving.map(\.entry.design) : []
         var unlisted: [String] = going.filter { listed?.lists($0) == false && !followed.contains($0.name) }.map(\.name)
-        // A machine that this plan created with the old release would need another rolling update.
-        let heldVersion = addsAfterUpgrade ? nil : input.state.heldVersion
         for index in 0..<min(names.room, scope == .repair ? min(lost.count, lacking) : lacking) {
             var design = try names.next(ranges: &ranges)
             design.replaces = replaceable[spec.scales ? "" : design.zone]?.popLast()?.name
             // The first new machines fill the existing vacancies.
             if design.replaces == nil, lacking - index <= unlisted.count { design.replaces = unlisted.popLast() }
-            design.version = heldVersion
             added.append(design)
         }
     }
