@@ -35,7 +35,7 @@ public struct RehearseCluster: Sendable {
         if deleting {
             plan = try Planner.delete(state.identity, state: state, observation: observation.cloud)
         } else {
-            var desired = (spec ?? state.desired).resolved(as: state.desired)
+            var desired = try (spec ?? state.desired).merged(with: state.desired)
             desired.spec.kubernetesVersion = try await version(desired)
             let known = try secrets.map { try ClusterSecrets(decoding: $0) }
             desired = try await desired.versioningSecretFiles(with: known).renderingManifests(with: known, stored: nil)

@@ -28,7 +28,7 @@ public struct ApplyPlan: Sendable {
         _ = try await context.recoveredState(of: name, spec: spec)
         return try await context.locked(name, "plan") { session in
             let state = try await session.known()
-            let wanted = try await context.identifyingMovedHosts(in: (spec ?? state.desired).resolved(as: state.desired), state: state)
+            let wanted = try await context.identifyingMovedHosts(in: (spec ?? state.desired).merged(with: state.desired), state: state)
             let desired = try await context.versioningSecretFiles(in: context.readingMirrorVersions(of: wanted, state: state))
             return try await ClusterSession.open(context, session, place: session.known().place(towards: desired)) { open in
                 var open = open

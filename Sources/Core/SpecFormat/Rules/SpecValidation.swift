@@ -22,6 +22,16 @@ public enum SpecValidation {
         try report(tolerating(diagnostics(for: cluster), errorsOf: stored), of: cluster)
     }
 
+    /// Throws `.invalidSpec` for an error that none of the spec's sources has by itself.
+    public static func check(_ cluster: Cluster, mergedFrom sources: [Cluster]) throws {
+        let errors = sources.reduce(diagnostics(for: cluster)) { tolerating($0, errorsOf: $1) }.filter { $0.severity == .error }
+        guard !errors.isEmpty else { return }
+        var error = SpecDiagnostics(errors).slipwayError(doing: "filling in the fields that the file leaves out from the stored spec")
+        error.address = Address(.cluster, cluster.name)
+        error.hint = "set those fields in the file too; to see their stored values: \(slipway: "get spec \(cluster.name)")"
+        throw error
+    }
+
     /// An older release may have stored a spec that this one refuses. That must not block other changes, such as the one that turns off
     /// `deletionProtection`. Errors are matched by message, because removing an item changes the paths of the others.
     fileprivate static func tolerating(_ found: [Diagnostic], errorsOf stored: Cluster) -> [Diagnostic] {

@@ -43,6 +43,19 @@ import Testing
         }
     }
 
+    @Test func fileThatConflictsWithAStoredFieldIsRefused() async throws {
+        try await Harness.withCluster { harness in
+            var file = Fixtures.cluster()
+            (file.spec.kubernetesVersion, file.spec.podSecurity) = (nil, .baseline)
+            let errors = [
+                try await expectError(.invalidSpec) { _ = try await harness.update(file) },
+                try await expectError(.invalidSpec) { _ = try await ReplaceSpec(harness.context)(file) },
+            ]
+            #expect(errors.allSatisfy { $0.cause.contains("1.20.2 has no Pod Security") && $0.hint?.contains("get spec demo") == true })
+            #expect(try await harness.state().desired.spec.podSecurity == nil)
+        }
+    }
+
     @Test func addingWorkersRestartsNothing() async throws {
         try await Harness.withCluster { harness in
             harness.simulator.changes.clear()

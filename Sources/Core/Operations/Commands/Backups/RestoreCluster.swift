@@ -41,7 +41,7 @@ public struct RestoreCluster: Sendable {
             var context = context
             var state = try await session.known()
             if let file {
-                let desired = try await context.identifyingMovedHosts(in: file.resolved(as: state.desired), state: state)
+                let desired = try await context.identifyingMovedHosts(in: file.merged(with: state.desired), state: state)
                 try Planner.checkUnchangeable(state, desired: desired)
                 state = state.followingHosts(of: desired.spec).showing(desired)
             }
@@ -49,7 +49,7 @@ public struct RestoreCluster: Sendable {
             let machines = try await ControlPlaneMachines(admitting: state, secrets: secrets, context: context)
             // This plan adds the other members and starts everything else. Only then is it known which nodes the backup brought back.
             var run = PlanRun(command: .restore, planners: [{ open, desired, _ in try await open.plan(desired, intent: .restore) }])
-            if let file { run.desired = { file.resolved(as: $0.desired) } }
+            if let file { run.desired = { try file.merged(with: $0.desired) } }
             let progress = try await RestoreProgress(state.restoring, asked: original?.record.id ?? brought?.id ?? wanted, machines)
             var found: LocatedBackup?
             if case .inPlace(let entry) = progress {

@@ -134,7 +134,7 @@ public struct CreateCluster: Sendable {
             {
                 cluster.spec.assets.source = newest.folder
             }
-            return cluster.resolved(as: stored)
+            return try cluster.merged(with: stored)
         }
         let infrastructure = try context.infrastructure(cluster.spec.cloud.place)
         if cluster.spec.kubernetesVersion == nil {

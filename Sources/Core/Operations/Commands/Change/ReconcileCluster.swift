@@ -22,7 +22,7 @@ public struct ReconcileCluster: Sendable {
         let run = PlanRun(
             command: .reconcile,
             planners: planners.map { planner in { open, desired, _ in try await open.plan(desired, drain: options.drain, planner) } },
-            desired: { spec?.resolved(as: $0.desired) ?? $0.desired }, drain: options.drain,
+            desired: { try spec?.merged(with: $0.desired) ?? $0.desired }, drain: options.drain,
             acceptedRisks: options.acceptedRisks.union(opensToWorld ? [.openToWorld] : []), laterRoll: .lastPhase)
         return try await context.execute(run, on: name, spec: spec, yes: yes, preview: preview)
     }

@@ -25,7 +25,7 @@ public struct ReplaceSpec: Sendable {
                     hint: "review it with: \(slipway: "get spec \(cluster.name)"), then run the same command again")
             }
             try OpenToWorld.check(cluster, stored: stored, allowed: opensToWorld)
-            let versioned = try await context.versioningSecretFiles(in: cluster.resolved(as: stored))
+            let versioned = try await context.versioningSecretFiles(in: cluster.merged(with: stored))
             let cluster = try await context.identifyingMovedHosts(in: versioned, state: try await session.known())
             try await ImageStore(cluster.name, in: context.store).check(cluster, stored: stored)
             try Planner.checkUnchangeable(try await session.known(), desired: cluster)

@@ -55,7 +55,7 @@ public struct RollCluster: Sendable {
                         return try Planner.roll(input, options.selection)
                     }
                 }
-            ], desired: { (spec ?? $0.desired).resolved(as: $0.desired) }, drain: options.drain,
+            ], desired: { try (spec ?? $0.desired).merged(with: $0.desired) }, drain: options.drain,
             acceptedRisks: options.acceptedRisks.union(opensToWorld ? [.openToWorld] : []))
         return try await context.execute(run, on: name, spec: spec, yes: yes, preview: preview).finalResult
     }

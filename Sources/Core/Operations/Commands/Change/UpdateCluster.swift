@@ -27,7 +27,7 @@ public struct UpdateCluster: Sendable {
             return plan
         }
         let run = PlanRun(
-            command: .update, planners: [planner], desired: { (spec ?? $0.desired).resolved(as: $0.desired) }, drain: drain,
+            command: .update, planners: [planner], desired: { try (spec ?? $0.desired).merged(with: $0.desired) }, drain: drain,
             acceptedRisks: opensToWorld ? [.openToWorld] : [])
         return try await context.execute(run, on: name, spec: spec, yes: yes, preview: preview).finalResult
     }

@@ -52,7 +52,7 @@ public struct ValidateCluster: Sendable {
                 state: state, probes: probes, nodes: observation.cluster.nodes, pods: observation.cluster.workload?.pods ?? [])
             if rules.hasNetworkFault { observation.cluster.names = nil }
             let known = try await clients.secretsCache.existing()
-            let desired = try await (spec ?? state.desired).resolved(as: state.desired).versioningSecretFiles(with: known)
+            let desired = try await (spec ?? state.desired).merged(with: state.desired).versioningSecretFiles(with: known)
                 .renderingManifests(with: known, stored: state.desired)
             let content = try DesiredContent(desired: desired, state: state, secretsVersion: known?.versionID, digests: context.digests)
             let notes = try await context.store.notes(of: state)
