@@ -30,7 +30,7 @@ expect_own_program() {
   local found
   found=$("$SLIPWAY_TEST_BINARY" version -o json 2>/dev/null | grep -oE '[0-9a-f]{40}') || true
   [[ -z $commit || $found == "$commit" ]] ||
-    die "$SLIPWAY_TEST_BINARY was built from ${found:-an unknown commit}, not from $commit; run make clean, and try again"
+    die "$SLIPWAY_TEST_BINARY was built from ${found:-an unknown commit}, not from $commit; build it again, after make clean if necessary"
 }
 
 # needs_installs MODULE: whether its tests mention a program that start_installs provides.
