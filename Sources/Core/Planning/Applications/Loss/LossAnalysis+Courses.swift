@@ -16,7 +16,10 @@ extension LossAnalysis {
         for (pod, rules) in evictions.doubts { for rule in rules { ignored[rule, default: []].insert(pod) } }
         let likeliest = schedule(evictions, in: loss, luck: nil)
         let main = course(of: fates(after: likeliest, evictions), in: loss, hasAPI: hasAPI)
-        guard hasAPI, dependsOnScheduler(evictions, main), !isOutageAtBest(evictions, in: loss) else { return (main.fates, main.findings) }
+        guard hasAPI, dependsOnScheduler(evictions, main) else { return (main.fates, main.findings) }
+        // No course can avoid an outage that happens even if every replacement finds a node.
+        let best = likeliest.obstacles.isEmpty && likeliest.preemptions.isEmpty ? main : course(of: evictions.fates, in: loss, hasAPI: true)
+        if best.findings.contains(where: \.isOutage) { return (main.fates, main.findings) }
 
         var outcomes = [likeliest]
         for luck in Rescheduler.Luck.all { outcomes.append(schedule(evictions, in: loss, luck: luck)) }
@@ -45,11 +48,6 @@ extension LossAnalysis {
         var lost: [Int: Int] = [:]
         for fate in evictions.fates { for budget in budgetsByPod[fate.pod] { lost[budget, default: 0] += 1 } }
         return lost.contains { $0.value > budgets[$0.key].disruptionsAllowed }
-    }
-
-    /// Returns whether there is an outage even if every replacement finds a node. No other course can avoid it then.
-    private func isOutageAtBest(_ evictions: Evictions, in loss: Loss) -> Bool {
-        course(of: evictions.fates, in: loss, hasAPI: true).findings.contains(where: \.isOutage)
     }
 
     private mutating func schedule(_ evictions: Evictions, in loss: Loss, luck: Rescheduler.Luck?) -> Rescheduler.Outcome {
