@@ -65,7 +65,8 @@ struct Fleet {
         }
         let known = Set(desired.spec.pools.map(\.name) + [MachineRole.controlPlanePool, MachineRole.bastionPool])
         for pool in Set(state.machines.map(\.value.pool)).subtracting(known).sorted() {
-            poolChanges.append(try PoolChanges(pool, spec: nil, input: input, scope: limited(scope, to: pool), ranges: &ranges))
+            poolChanges.append(
+                try PoolChanges(pool, spec: nil, input: input, scope: limited(scope, to: pool), heldVersion: heldVersion, ranges: &ranges))
         }
         machines = controlPlaneChanges.kept + controlPlaneChanges.added + poolChanges.flatMap(\.machines)
     }

@@ -47,7 +47,7 @@ struct PoolChanges {
     /// - Throws: `.unreachable` if a machine's status is unknown, `.refused` if the budget allows no progress, or `.invalidSpec` if the pod
     ///   range is exhausted.
     init(
-        _ pool: String, spec: PoolSpec?, input: PlanningInput, scope: ChangeScope, heldVersion: KubernetesVersion? = nil,
+        _ pool: String, spec: PoolSpec?, input: PlanningInput, scope: ChangeScope, heldVersion: KubernetesVersion?,
         ranges: inout PodRanges
     ) throws {
         self.pool = pool
