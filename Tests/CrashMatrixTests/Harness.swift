@@ -36,8 +36,18 @@ struct Harness: Sendable {
         }
     }
 
+    /// The start of this process's folder paths. Its first use deletes the folders of processes that were killed.
+    private static let folderPrefix: String = {
+        let (files, parent, name) = (FileManager.default, FileManager.default.temporaryDirectory.path, "slipway-matrix.")
+        for folder in (try? files.contentsOfDirectory(atPath: parent)) ?? [] where folder.hasPrefix(name) {
+            let process = folder.dropFirst(name.count).prefix { $0.isNumber }
+            if !files.fileExists(atPath: "/proc/\(process)") { try? files.removeItem(atPath: "\(parent)/\(folder)") }
+        }
+        return "\(parent)/\(name)\(ProcessInfo.processInfo.processIdentifier)."
+    }()
+
     static func withFolder<Result: Sendable>(_ body: @Sendable (String) async throws -> Result) async throws -> Result {
-        let folder = FileManager.default.temporaryDirectory.appendingPathComponent("slipway-matrix-\(UUID().uuidString)").path
+        let folder = folderPrefix + UUID().uuidString
         try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: true)
         defer { try? FileManager.default.removeItem(atPath: folder) }
         return try await body(folder)
