@@ -16,9 +16,11 @@ enum StoredSpec {
         guard context.recovery == nil, let name = file?.name ?? name, let state = try? await context.store.readState(name) else {
             return false
         }
-        let resolved = file?.resolved(as: state.desired).keepingHostKeys(of: state) ?? state.desired
-        // The command itself reports a secret file without content.
-        guard let wanted = try? await context.versioningSecretFiles(in: resolved) else { return false }
+        // The command itself reports a conflict with the stored spec, or a secret file without content.
+        guard
+            let wanted = try? await context.versioningSecretFiles(
+                in: file?.merged(with: state.desired).keepingHostKeys(of: state) ?? state.desired)
+        else { return false }
         let pending = try? await Inspect(context).changes(to: wanted, of: state)
         CommandEnvironment.current.pendingChanges.all = pending
         let own = (try? SpecChange.all(from: state.desired, to: wanted)) ?? []

@@ -2,10 +2,10 @@ public import ClusterModel
 import SpecFormat
 
 extension Cluster {
-    /// Like `resolved(as:)`, for a spec that is about to be planned or stored.
+    /// Returns the spec with its unset fields filled in from the stored one.
     /// - Throws: `.invalidSpec` if it conflicts with a field that it takes from the stored one.
     public func merged(with stored: Cluster) throws -> Cluster {
-        let merged = resolved(as: stored)
+        let merged = filledIn(from: stored)
         // The planner refuses another cloud, with a better message.
         if merged != self, merged != stored, spec.cloud.provider == stored.spec.cloud.provider {
             try SpecValidation.check(merged, mergedFrom: [self, stored])
@@ -13,8 +13,7 @@ extension Cluster {
         return merged
     }
 
-    /// Returns the spec with its unset fields filled in from the stored one.
-    public func resolved(as stored: Cluster) -> Cluster {
+    private func filledIn(from stored: Cluster) -> Cluster {
         var cluster = self
         cluster.spec.kubernetesVersion = spec.kubernetesVersion ?? stored.spec.kubernetesVersion
         cluster.spec.assets.keepVersions(of: stored.spec)

@@ -25,11 +25,14 @@ public enum SpecValidation {
     /// Throws `.invalidSpec` for an error that none of the spec's sources has by itself.
     public static func check(_ cluster: Cluster, mergedFrom sources: [Cluster]) throws {
         let errors = sources.reduce(diagnostics(for: cluster)) { tolerating($0, errorsOf: $1) }.filter { $0.severity == .error }
-        guard !errors.isEmpty else { return }
-        var error = SpecDiagnostics(errors).slipwayError(doing: "filling in the fields that the file leaves out from the stored spec")
-        error.address = Address(.cluster, cluster.name)
-        error.hint = "set those fields in the file too; to see their stored values: \(slipway: "get spec \(cluster.name)")"
-        throw error
+        do {
+            _ = try report(errors, of: cluster, doing: "filling in the fields that the file leaves out from the stored spec")
+        } catch var error as SlipwayError {
+            error.hint = "set those fields in the file too; to see their stored values: \(slipway: "get spec \(cluster.name)")"
+            // The log would only repeat the cause.
+            if errors.count == 1, errors[0].suggestion == nil { error.log = [] }
+            throw error
+        }
     }
 
     /// An older release may have stored a spec that this one refuses. That must not block other changes, such as the one that turns off
@@ -55,9 +58,9 @@ public enum SpecValidation {
         _ = try report(rules.findings.map(FindingLocator.unknown.diagnostic), of: cluster)
     }
 
-    private static func report(_ diagnostics: [Diagnostic], of cluster: Cluster) throws -> [Diagnostic] {
+    private static func report(_ diagnostics: [Diagnostic], of cluster: Cluster, doing: String? = nil) throws -> [Diagnostic] {
         guard diagnostics.contains(where: { $0.severity == .error }) else { return diagnostics }
-        var error = SpecDiagnostics(diagnostics).slipwayError(doing: "checking the spec of \(TerminalText.clean(cluster.name))")
+        var error = SpecDiagnostics(diagnostics).slipwayError(doing: doing ?? "checking the spec of \(TerminalText.clean(cluster.name))")
         error.address = Address(.cluster, TerminalText.clean(cluster.name))
         throw error
     }

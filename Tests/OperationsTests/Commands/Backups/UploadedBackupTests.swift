@@ -111,7 +111,7 @@ import Testing
         var moved = stored
         moved.spec.backups?.endpoint = "https://two.example.com"
         stored.spec.backups?.login = "0123456789abcdef"
-        #expect(moved.resolved(as: stored).spec.backups?.login == nil)
+        #expect(try moved.merged(with: stored).spec.backups?.login == nil)
     }
 
     /// Runs the machine's upload script against temporary folders.

@@ -213,11 +213,11 @@ import Testing
         }
     }
 
-    @Test func otherPodNetworkDoesNotInheritPolicyEnforcer() {
+    @Test func otherPodNetworkDoesNotInheritPolicyEnforcer() throws {
         var (stored, other) = (Fixtures.cluster(), Fixtures.cluster())
         stored.spec.addons = [AddonSpec.dns, AddonSpec.networkPolicies].map { AddonSpec(name: $0) }
-        #expect(other.resolved(as: stored) == stored)
+        #expect(try other.merged(with: stored) == stored)
         other.spec.network.provider = .other
-        #expect(other.resolved(as: stored).spec.addons == [AddonSpec(name: AddonSpec.dns)])
+        #expect(try other.merged(with: stored).spec.addons == [AddonSpec(name: AddonSpec.dns)])
     }
 }

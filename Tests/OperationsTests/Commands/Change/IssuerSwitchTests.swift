@@ -23,17 +23,17 @@ import Testing
         return cluster
     }
 
-    @Test func fileWithoutAddonsKeepsTheWebhookOnlyWithAnIssuer() {
+    @Test func fileWithoutAddonsKeepsTheWebhookOnlyWithAnIssuer() throws {
         let issuer = "https://id.example.com"
         var stored = Self.cluster(issuer)
         stored.spec.addons = [AddonSpec(name: AddonSpec.dns), AddonSpec(name: AddonSpec.podIdentityWebhook)]
-        func addons(ofFileWith url: String?) -> [String]? {
+        func addons(ofFileWith url: String?) throws -> [String]? {
             var file = Self.cluster(url)
             file.spec.addons = nil
-            return file.resolved(as: stored).spec.addons?.map(\.name)
+            return try file.merged(with: stored).spec.addons?.map(\.name)
         }
-        #expect(addons(ofFileWith: issuer) == [AddonSpec.dns, AddonSpec.podIdentityWebhook])
-        #expect(addons(ofFileWith: nil) == [AddonSpec.dns])
+        #expect(try addons(ofFileWith: issuer) == [AddonSpec.dns, AddonSpec.podIdentityWebhook])
+        #expect(try addons(ofFileWith: nil) == [AddonSpec.dns])
     }
 
     /// Returns the values of a flag, in order, for each API server.

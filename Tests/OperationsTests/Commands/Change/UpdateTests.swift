@@ -50,6 +50,14 @@ import Testing
             let errors = [
                 try await expectError(.invalidSpec) { _ = try await harness.update(file) },
                 try await expectError(.invalidSpec) { _ = try await ReplaceSpec(harness.context)(file) },
+                try await expectError(.invalidSpec) { _ = try await RollCluster(harness.context)("demo", spec: file, yes: true) { _ in } },
+                try await expectError(.invalidSpec) {
+                    _ = try await ReconcileCluster(harness.context)("demo", spec: file, yes: true) { _ in }
+                },
+                try await expectError(.invalidSpec) {
+                    _ = try await RestoreCluster(harness.context)("demo", spec: file, yes: true) { _ in }
+                },
+                try await expectError(.invalidSpec) { _ = try await ValidateHosts(harness.context)(file) },
             ]
             #expect(errors.allSatisfy { $0.cause.contains("1.20.2 has no Pod Security") && $0.hint?.contains("get spec demo") == true })
             #expect(try await harness.state().desired.spec.podSecurity == nil)

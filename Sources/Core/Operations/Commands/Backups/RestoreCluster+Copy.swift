@@ -78,7 +78,7 @@ extension RestoreCluster {
 
     /// - Throws: `.invalidSpec` if the spec differs from the original's in a field that the backup's objects depend on.
     private static func copySpec(_ spec: Cluster, of original: Cluster) throws -> Cluster {
-        let copy = spec.resolved(as: original)
+        let copy = try spec.merged(with: original)
         func fixed(_ spec: ClusterSpec) -> [(field: String, value: String)] {
             [
                 ("cloud.provider", spec.cloud.provider.rawValue), ("kubernetesVersion", spec.kubernetesVersion?.description ?? ""),

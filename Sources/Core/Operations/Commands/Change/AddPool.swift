@@ -22,7 +22,7 @@ public struct AddPool: Sendable {
                     .tryAgain, at: address, doing: "changing the spec", cause: "another command has just changed it",
                     hint: "run the same command again")
             }
-            stored = spec.resolved(as: basis)
+            stored = try spec.merged(with: basis)
         } copy: { edited, applied in
             let before = applied
             let added = edited.spec.pools.filter { $0.name == pool }

@@ -48,6 +48,6 @@ public struct DeletePool: Sendable {
         var changed = cluster
         changed.spec.pools.removeAll { $0.name == pool }
         _ = try SpecValidation.check(changed, since: cluster)
-        return changed.resolved(as: cluster)
+        return try changed.merged(with: cluster)
     }
 }

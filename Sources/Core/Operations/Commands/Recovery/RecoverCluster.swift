@@ -111,7 +111,7 @@ public struct RecoverCluster: Sendable {
         }
         // Edits that were never applied may have raised the older copy's serial above the bundle's.
         let isBundleNewer = bundle.map { hasOlderSpec || $0.serial > old?.serial ?? -1 } ?? false
-        let given = hasOlderSpec ? old.flatMap { spec?.resolved(as: $0.desired) } : old == nil ? spec : nil
+        let given = try hasOlderSpec && !isBundleNewer ? old.flatMap { try spec?.merged(with: $0.desired) } : old == nil ? spec : nil
         guard var secrets = try newestSecrets(survey.answers, stored, prefersBundles: old != nil && isBundleNewer),
             var desired = isBundleNewer ? bundle?.desired : given ?? old?.desired
         else {

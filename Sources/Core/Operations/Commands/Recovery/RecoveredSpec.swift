@@ -5,7 +5,8 @@ import SpecFormat
 enum RecoveredSpec {
     /// Returns the differences from the stored spec, or else from the given one. Without either, returns the scripts and files.
     static func review(_ recovered: Cluster, stored: Cluster?, given: Cluster?) -> [String] {
-        guard let known = stored ?? given?.resolved(as: recovered) else {
+        // Recovery doesn't use the given spec, so a conflict is only one more difference to show.
+        guard let known = stored ?? (try? given?.merged(with: recovered)) ?? given else {
             return lines("the recovered spec has scripts or files:", from: withoutScripts(recovered), to: recovered)
         }
         return lines("the recovered spec differs from the \(stored == nil ? "given" : "stored") one:", from: known, to: recovered)

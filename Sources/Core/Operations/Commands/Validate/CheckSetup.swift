@@ -47,7 +47,7 @@ public struct CheckSetup: Sendable {
             return "it opens the cluster's secrets"
         }
         checks.append(keyCheck)
-        let cluster = state.map { spec.resolved(as: $0.desired) } ?? spec
+        let cluster = try state.map { try spec.merged(with: $0.desired) } ?? spec
         let remote: [@Sendable () async throws -> [SetupCheck]] = [
             { try await checkCloud(cluster, isSample: isSample, state: state) },
             { [try await check("assets") { try await findAssets(cluster, in: source) }] },

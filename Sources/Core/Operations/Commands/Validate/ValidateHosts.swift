@@ -13,7 +13,7 @@ public struct ValidateHosts: Sendable {
         var state: ClusterState?
         do { state = try await context.store.readState(spec.name) } catch let error as SlipwayError where error.code == .notFound {}
         let cluster =
-            if let state { try await context.identifyingMovedHosts(in: spec.resolved(as: state.desired), state: state) } else { spec }
+            if let state { try await context.identifyingMovedHosts(in: spec.merged(with: state.desired), state: state) } else { spec }
         guard cluster.spec.cloud.provider.traits.usesExistingHosts,
             let cloud = try context.infrastructure(state?.place(towards: cluster) ?? cluster.spec.place).hostChecking
         else {

@@ -17,16 +17,16 @@ import Testing
 
     private static let created = CreatedCluster(spec())
 
-    @Test func listOfOnlyTheAutoscalerKeepsTheOtherAddons() {
-        func resolved(_ given: [String]?, as stored: [String]?) -> [String]? {
-            Self.spec(addons: given).resolved(as: Self.spec(addons: stored)).spec.addons?.map(\.name)
+    @Test func listOfOnlyTheAutoscalerKeepsTheOtherAddons() throws {
+        func resolved(_ given: [String]?, as stored: [String]?) throws -> [String]? {
+            try Self.spec(addons: given).merged(with: Self.spec(addons: stored)).spec.addons?.map(\.name)
         }
-        #expect(resolved(["autoscaler"], as: ["dns", "metrics"]) == ["dns", "metrics", "autoscaler"])
-        #expect(resolved(["autoscaler"], as: ["dns", "autoscaler"]) == ["dns", "autoscaler"])
-        #expect(resolved(["autoscaler"], as: nil) == ["autoscaler"])
-        #expect(resolved(nil, as: ["dns", "autoscaler"]) == ["dns", "autoscaler"])
-        #expect(resolved(["dns"], as: ["dns", "metrics", "autoscaler"]) == ["dns"])
-        #expect(resolved([], as: ["dns"]) == [])
+        #expect(try resolved(["autoscaler"], as: ["dns", "metrics"]) == ["dns", "metrics", "autoscaler"])
+        #expect(try resolved(["autoscaler"], as: ["dns", "autoscaler"]) == ["dns", "autoscaler"])
+        #expect(try resolved(["autoscaler"], as: nil) == ["autoscaler"])
+        #expect(try resolved(nil, as: ["dns", "autoscaler"]) == ["dns", "autoscaler"])
+        #expect(try resolved(["dns"], as: ["dns", "metrics", "autoscaler"]) == ["dns"])
+        #expect(try resolved([], as: ["dns"]) == [])
     }
 
     @Test func validateFailsUntilAnAutoscalerCallsAndAfterItStops() async throws {
