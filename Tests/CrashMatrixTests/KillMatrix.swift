@@ -5,9 +5,10 @@ import StateStore
 import Testing
 
 /// Kills a scenario at the failpoints of its steps, and runs it again. `make test-long` tries every failpoint. The daily run tries an
-/// evenly spread sample in the longer scenarios.
+/// evenly spread sample in the longer scenarios. `SLIPWAY_TEST_CASE=restore` selects scenarios by the start of their description.
 enum KillMatrix {
     static func expectConvergence(_ scenario: Scenario, daily: Int? = nil) async throws {
+        guard scenario.description.hasPrefix(ProcessInfo.processInfo.environment["SLIPWAY_TEST_CASE"] ?? "") else { return }
         let startingPoint = try await Harness.startingPoint(of: scenario)
         let (wanted, names) = try await Harness.baseline(of: scenario)
         let points = scenario.times(names.count, daily: daily ?? (scenario.isSmall ? 8 : 6), roll: daily ?? 4)
