@@ -84,11 +84,7 @@ struct HighAvailabilityTests {
             // The kernel would kill this pod first, because it requests nothing.
             try await pods.start("bystander", on: node.name, requests: "", limits: "", holds: 1)
             try await pods.expectHeld("bystander")
-            let all = "cpu: \(node.milliCPUs)m, memory: \(node.memory)"
-            // The rest of its limit is for its pause container and page tables.
-            try await pods.start("full", on: node.name, requests: all, limits: all, holds: node.memory >> 20 - 16)
-            try await pods.expectHeld("full")
-            let full = ContinuousClock.now
+            // On a full node, this pod would exceed the allocatable memory, and kubelet might evict the bystander. So it runs first.
             try await pods.start("greedy", on: node.name, requests: "memory: 0", limits: "memory: 64Mi", holds: 256)
             let greedy = try await until("the pod over its limit ends") {
                 let state = try await pods.state("greedy")
@@ -96,8 +92,12 @@ struct HighAvailabilityTests {
                 return state.contains("terminated") && !state.hasPrefix("Running ") ? state : nil
             }
             try check(greedy.hasPrefix("Failed ") && greedy.contains("OOMKilled"), "the pod over its limit ended as: \(greedy)")
+            let all = "cpu: \(node.milliCPUs)m, memory: \(node.memory)"
+            // The rest of its limit is for its pause container and page tables.
+            try await pods.start("full", on: node.name, requests: all, limits: all, holds: node.memory >> 20 - 16)
+            try await pods.expectHeld("full")
             // Wait longer than kubelet's eviction check interval.
-            try await Task.sleep(until: full + .seconds(15), clock: .continuous)
+            try await Task.sleep(for: .seconds(15))
             for name in ["bystander", "full"] {
                 let state = try await pods.state(name)
                 try check(state.hasPrefix("Running ") && state.contains("running"), "the pod \(name) is \(state)")
