@@ -1,8 +1,9 @@
 import Foundation
+import TestSupport
 import TestTiers
 import Testing
 
-/// Checks the scripts that choose which tests run.
+/// Checks how tests and their cases are selected.
 @Suite struct TestSelectionTests {
     private static let root = URL(filePath: #filePath).deletingLastPathComponent().appending(path: "../..").standardized
     private static let checkouts = root.appending(path: ".build/checkouts")
@@ -45,6 +46,14 @@ import Testing
         let filters = try Self.affectedTests(path)
         #expect(filters.contains(user))
         #expect(!filters.contains { $0.contains("PlanAuditTests") })
+    }
+
+    @Test func casesAreSelectedByPrefixAndAMisspelledOneFails() throws {
+        let names = ["create, 1 node", "create, 3 nodes", "roll/aws", "roll/local"]
+        func select(_ text: String) throws -> [String]? { try CaseSelection(text)?.select(from: names) { $0 } }
+        #expect(try select("create, 3,roll/") == ["create, 3 nodes", "roll/aws", "roll/local"])
+        #expect(try select("") == nil)
+        #expect(throws: CaseSelection.UnknownCase.self) { try select("create,rol/aws") }
     }
 
     /// The compiler wrapper ignores a module that doesn't exist.

@@ -2,13 +2,21 @@ import ClusterModel
 import Foundation
 import SimulatedCloud
 import StateStore
+import TestSupport
 import Testing
 
 /// Kills a scenario at the failpoints of its steps, and runs it again. `make test-long` tries every failpoint. The daily run tries an
 /// evenly spread sample in the longer scenarios. `SLIPWAY_TEST_CASE=restore` selects scenarios by the start of their description.
 enum KillMatrix {
+    /// The scenarios of all suites.
+    private static let descriptions: [String] = [
+        Scenario.tried, Scenario.restored, Scenario.crowded, Scenario.upgraded, Scenario.upgradedInPlace,
+        [Scenario.relisted, Scenario.throughSpare], Scenario.onCloud, Scenario.hidden, Scenario.onHetzner,
+    ].joined().map(\.description)
+
     static func expectConvergence(_ scenario: Scenario, daily: Int? = nil) async throws {
-        guard scenario.description.hasPrefix(ProcessInfo.processInfo.environment["SLIPWAY_TEST_CASE"] ?? "") else { return }
+        let selected = try CaseSelection.current?.select(from: descriptions) { $0 }
+        guard selected?.contains(scenario.description) ?? true else { return }
         let startingPoint = try await Harness.startingPoint(of: scenario)
         let (wanted, names) = try await Harness.baseline(of: scenario)
         let points = scenario.times(names.count, daily: daily ?? (scenario.isSmall ? 8 : 6), roll: daily ?? 4)

@@ -81,6 +81,15 @@ import Testing
         #expect(run.code == 1 && run.messages.contains("not from aaaa"), "\(run)")
     }
 
+    @Test(arguments: ["SLIPWAY_TEST_CASE", "SLIPWAY_TEST_SEED", "SLIPWAY_TEST_LIFE"])
+    func wholeRunsRefuseASelectionOfCases(_ variable: String) async throws {
+        for script in ["test", "test-long"] {
+            // Without the refusal, these arguments would only print the usage.
+            let run = try await run(#"\#(variable)=7 "$ROOT/scripts/\#(script)" --unknown"#)
+            #expect(run.code == 1 && run.output.contains("unset \(variable)"), "\(run)")
+        }
+    }
+
     @Test(.tier(.realTime)) func onlySilenceEndsTests() async throws {
         let run = try await run(
             #"""

@@ -33,6 +33,14 @@ expect_own_program() {
     die "$SLIPWAY_TEST_BINARY was built from ${found:-an unknown commit}, not from $commit; build it again, after make clean if necessary"
 }
 
+# Exits if a variable narrows the tests, because a whole run would then report a pass for cases that it left out.
+expect_no_selection() {
+  local name
+  for name in SLIPWAY_TEST_CASE SLIPWAY_TEST_SEED SLIPWAY_TEST_LIFE; do
+    [[ -z ${!name:-} ]] || die "$name selects only some cases; unset $name, or use scripts/test-one"
+  done
+}
+
 # needs_installs MODULE: whether its tests mention a program that start_installs provides.
 needs_installs() { grep -rqE --include='*.swift' 'S3Server|SeaweedFS|python|"(kubectl|helm)"' "$root/Tests/$1"; }
 

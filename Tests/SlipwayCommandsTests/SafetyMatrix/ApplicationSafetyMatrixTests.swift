@@ -31,10 +31,8 @@ import Testing
         }
     }
 
-    private static var selected: [ApplicationCase] {
-        if let names = ProcessInfo.processInfo.environment["SLIPWAY_TEST_CASE"] {
-            return all.filter { item in names.split(separator: ",").contains { item.description.hasPrefix($0) } }
-        }
+    private static func selected() throws -> [ApplicationCase] {
+        if let selection = CaseSelection.current { return try selection.select(from: all, name: \.description) }
         guard !TestDepth.isLong else { return all }
         let relevant = all.filter { $0.provider == .aws && dailyCommands(for: $0.shape).contains($0.command) }
         // Every command has to stop for pods that can't start.
@@ -42,7 +40,7 @@ import Testing
     }
 
     @Test func noCommandTakesAnApplicationDown() async throws {
-        let cases = Self.selected
+        let cases = try Self.selected()
         let start = ContinuousClock.now
         let failures = try await cases.concurrentMap(atOnce: 4) { item -> [String] in
             let found = (try? await item.violations()) ?? ["the case couldn't be set up"]

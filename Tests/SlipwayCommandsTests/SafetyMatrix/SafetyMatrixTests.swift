@@ -71,10 +71,8 @@ import Testing
         }
     }
 
-    private static var selected: [MatrixCase] {
-        if let name = ProcessInfo.processInfo.environment["SLIPWAY_TEST_CASE"] {
-            return (all + onHetzner).filter { item in name.split(separator: ",").contains { item.description.hasPrefix($0) } }
-        }
+    private static func selected() throws -> [MatrixCase] {
+        if let selection = CaseSelection.current { return try selection.select(from: all + onHetzner, name: \.description) }
         var generator = SeededGenerator(seed: ProcessInfo.processInfo.environment["SLIPWAY_TEST_SEED"].flatMap { UInt64($0) } ?? 1)
         guard TestDepth.isLong else { return daily + onHetzner.filter { dailyOnHetzner.contains($0.description) } }
         let sample = Array(all.shuffled(using: &generator).prefix(1500))
@@ -82,7 +80,7 @@ import Testing
     }
 
     @Test func noCommandBreaksASafetyRule() async throws {
-        let cases = Self.selected
+        let cases = try Self.selected()
         try #require(!cases.isEmpty)
         let start = ContinuousClock.now
         let failures = try await cases.concurrentMap(atOnce: 4) { item -> [String] in

@@ -16,10 +16,9 @@ import Testing
         var name: String { "\(command)/\(provider.rawValue)" }
     }
 
-    private static var cases: [Case] {
-        let prefix = ProcessInfo.processInfo.environment["SLIPWAY_TEST_CASE"] ?? ""
+    private static func cases() throws -> [Case] {
         let all = ForgedRun.Command.all.flatMap { command in WorkerCluster.providers.map { Case(command: command, provider: $0) } }
-        guard prefix.isEmpty else { return all.filter { $0.name.hasPrefix(prefix) } }
+        if let selection = CaseSelection.current { return try selection.select(from: all, name: \.name) }
         // The commands that only observe run on every provider. For the others, providers take turns.
         return TestDepth.sample(all, oneIn: 3) { ["idleUpdate", "validate"].contains($0.command.description) ? $0.name : "\($0.command)" }
     }
@@ -31,7 +30,7 @@ import Testing
     }
 
     @Test func oneWorkerAffectsOnlyItself() async throws {
-        let failures = try await Self.cases.concurrentMap(atOnce: 4) { item -> [String] in
+        let failures = try await Self.cases().concurrentMap(atOnce: 4) { item -> [String] in
             let honest = try await ForgedRun.of(item.command, on: item.provider, seed: nil)
             var found = honest.leaks.map { "\(item.name), with an honest worker: \($0)" }
             for seed in Self.seeds(for: item.command) {
