@@ -31,7 +31,8 @@ struct AWSClusterTests {
                 try await cluster.expectRollWithoutFailure()
                 // In regular runs, `AWSCloudTests.LaunchTests` terminates an instance, and the local stories replace lost machines.
                 if TestDepth.isLong { try await cluster.expectReplaced() }
-                try await cluster.expectLossesReported(every: 15)
+                // `AWSLongTests` deletes each rule and route.
+                try await cluster.expectLossesReported(every: 30)
                 try await cluster.delete()
                 let after = try await cluster.listing()
                 try check(after == before, "the account has changed:\n\(after)")

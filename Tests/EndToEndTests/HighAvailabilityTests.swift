@@ -109,7 +109,8 @@ struct HighAvailabilityTests {
         }
     }
 
-    @Test("the API stays available at its address when the holder's API server or etcd stops", .tier(.sampled))
+    /// In regular runs, the next test kills the holder, and `UpgradeTests` stops its API server.
+    @Test("the API stays available at its address when the holder's API server or etcd stops", .tier(.long))
     func apiAddressFailsOver() async throws {
         try await withHACluster { cluster in
             // systemd restarts a service that was killed, but not one that was stopped.
@@ -118,8 +119,7 @@ struct HighAvailabilityTests {
                 ("killed API server", "systemctl kill --signal=KILL kube-apiserver", false),
                 ("stopped etcd", "systemctl stop etcd", true),
             ]
-            // In regular runs, `UpgradeTests` stops the holder's API server.
-            for (what, damage, needsUpdate) in damages.dropFirst(TestDepth.isLong ? 0 : 1) {
+            for (what, damage, needsUpdate) in damages {
                 let holder = try await cluster.holder()
                 let probe = try await APIProbe.during(Self.name, on: cluster.harness) {
                     try await cluster.on(holder, damage)

@@ -142,7 +142,8 @@ struct RecoveryTests {
         try await withCluster { try await $0.expectBudgetBlocksRoll() }
     }
 
-    @Test("a roll stops with the old machine still serving if the new one fails to boot, and converges once that is fixed")
+    /// `OperationsTests.RollTests` covers this in regular runs.
+    @Test("a roll stops with the old machine still serving if the new one fails to boot, and converges once that is fixed", .tier(.long))
     func rollStopsWhenNewMachineFailsToBoot() async throws {
         try await withCluster { try await $0.expectRollStopsWhenNewMachineFailsToBoot() }
     }
@@ -152,7 +153,7 @@ struct RecoveryTests {
         try await withCluster { try await $0.expectLostWorkerReplaced() }
     }
 
-    @Test("the only control plane node is resized in place, keeping its name and data")
+    @Test("the only control plane node is resized in place, keeping its name and data", .tier(.long))
     func singleControlPlaneNodeIsResizedInPlace() async throws {
         try await withCluster { cluster in
             try await LocalControlPlane(store: cluster.store, cluster: Self.name).expectResizedInPlace(to: "local.medium")

@@ -8,13 +8,13 @@ import Testing
 struct RigTests {
     /// None of these waits for a timeout.
     private static let dailyStories = [
-        "type-too-small", "suggested-count", "members-in-two-pools", "strict-spread", "rerun-keeps-the-quorum",
-        "pod-fits-only-during-the-surge", "compressed-lists", "single-replica", "image-is-gone",
+        "type-too-small", "strict-spread", "rerun-keeps-the-quorum", "pod-fits-only-during-the-surge", "compressed-lists", "single-replica",
+        "image-is-gone",
     ]
-    private static let dailyChartStories = ["same-as-helm", "release-loses-nothing", "rendered-keeps-passwords"]
+    private static let dailyChartStories = ["same-as-helm", "release-loses-nothing"]
     private static let otherChartStories = [
         "adopt-and-let-go", "killed-helm", "broken-release", "move-from-manifests", "manifests-use-a-release",
-        "failed-install-without-data", "rendered-keeps-fields", "rejection-fails-the-plan",
+        "failed-install-without-data", "rendered-keeps-passwords", "rendered-keeps-fields", "rejection-fails-the-plan",
     ]
 
     @Test("rolls keep applications available, or say beforehand that they won't")

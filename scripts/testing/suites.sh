@@ -5,7 +5,7 @@
 # shellcheck disable=SC2034,SC2154 # variables are shared with lib.sh and with the scripts that source this
 
 # Suites on machines, each a process. The longest come first, so that the last ones end together.
-readonly stories=(EndToEndTests HighAvailabilityTests RecoveryTests AWSClusterTests HostsClusterTests HealthCheckTests UpgradeTests others
+readonly stories=(EndToEndTests RecoveryTests HighAvailabilityTests HostsClusterTests AWSClusterTests others HealthCheckTests UpgradeTests
   benchmarks)
 # How many of them run at a time: machines wait a third of the time.
 readonly lanes=2

@@ -43,11 +43,8 @@ extension TwoZoneCluster {
             try check(try await running() == 2, "a pod was lost")
         }
         try await store.slipway("set", "cluster", Self.name, "spec.pools[nodes].instanceType=local.medium").expect(0)
-        // `OperationsTests.RollTests` covers the removal in regular runs.
-        if TestDepth.isLong {
-            try await expectStopped(try await roll("remove"))
-            try check(try await workers() == old, "the new machine was not removed")
-        }
+        try await expectStopped(try await roll("remove"))
+        try check(try await workers() == old, "the new machine was not removed")
         try await expectStopped(try await roll("keep"))
         let kept = try await store.machines(Self.name).filter { $0.role == "worker" && !old.contains($0.name) }
         try check(kept.map(\.status) == ["stopped"], "the new machine was not kept: \(kept)")
