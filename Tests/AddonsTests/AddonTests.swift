@@ -185,7 +185,9 @@ struct AddonCase: CustomStringConvertible, Sendable {
         input.imageTags = ["docker.io/library/busybox": "1.35.0"]
         let rendered = try text(try Addon.storage.objects(input))
         #expect(rendered.contains("busybox:1.35.0") && !rendered.contains("busybox:1.37.0"))
-        let loaded = Addon.images([ImageSpec(name: "docker.io/library/busybox:1")])
+        var spec = Fixtures.cluster().spec
+        spec.images = [ImageSpec(name: "docker.io/library/busybox:1")]
+        let loaded = try #require(Addon.loadedImages(spec))
         #expect(loaded.images(input.version, tags: input.imageTags).map(\.tag) == ["1"])
     }
 

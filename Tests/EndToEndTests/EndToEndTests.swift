@@ -712,11 +712,9 @@ struct EndToEndTests {
             }
             let archive = "\(harness.folder)/installer.tar"
             try await PodImage.make("installer:1", of: harness.busybox, into: archive, harness)
+            // The network's pod on the control plane needs this image too.
+            try await store.slipway("load", "image", cluster, archive, "--yes").expect(0)
             let machines = try await store.machines(cluster)
-            for machine in machines {
-                let image = Array(try Data(contentsOf: URL(filePath: archive)))
-                _ = try await store.on(machine.name, of: cluster, "ctr -n k8s.io images import - >/dev/null", input: image)
-            }
             try await store.kubectl(context, "apply", "-f", "-", input: Self.network(of: machines))
             try await store.expectHealthy(cluster, wait: "8m")
             let pod = ["run", "once", "--image", "docker.io/library/installer:1", "--image-pull-policy", "Never", "--restart", "Never"]

@@ -190,8 +190,8 @@ extension ClusterSpec {
     /// The desired add-ons: the built-in ones in spec order, then those for the spec's users, runtimes, monitoring, images and manifests.
     public var wantedAddons: [Addon] {
         (addons ?? []).compactMap { Addon.named($0.name, on: cloud.provider) }
-            + [Addon.people(access), Addon.runtimeClasses(self), Addon.metricsTargets(self)].compactMap { $0 }
-            + (images?.isEmpty == false ? [.images(images ?? [])] : []) + (manifests ?? []).map(Addon.init)
+            + [Addon.people(access), Addon.runtimeClasses(self), Addon.metricsTargets(self), Addon.loadedImages(self)].compactMap { $0 }
+            + (manifests ?? []).map(Addon.init)
     }
 
     /// Returns whether the spec excludes an add-on. A spec without an `addons` list, as in older clusters, excludes no default ones.
@@ -209,9 +209,14 @@ extension ClusterSpec {
     /// Returns the images of one add-on that machines of a role need.
     public func images(of addon: Addon, on role: MachineRole, for version: KubernetesVersion? = nil) -> [ContainerImage] {
         guard let version = version ?? kubernetesVersion else { return [] }
-        let place: MachineRole = pools.contains { $0.count > 0 } ? .worker : .controlPlane
-        let takesPods = role == place || role == .controlPlane && controlPlane.runsWorkloads
-        let isThere = addon.isOnAllNodes ? role.isNodeRole : addon.usesCloud || addon.isOnControlPlane ? role == .controlPlane : takesPods
+        let isOnControlPlane = addon.usesCloud || addon.isOnControlPlane
+        let isThere = addon.isOnAllNodes ? role.isNodeRole : isOnControlPlane ? role == .controlPlane : takesPods(on: role)
         return isThere ? addon.images(version, tags: assets.versions(for: version).images) : []
+    }
+
+    /// Returns whether ordinary pods run on machines of a role.
+    func takesPods(on role: MachineRole) -> Bool {
+        let place: MachineRole = pools.contains { $0.count > 0 } ? .worker : .controlPlane
+        return role == place || role == .controlPlane && controlPlane.runsWorkloads
     }
 }

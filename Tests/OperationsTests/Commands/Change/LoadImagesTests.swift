@@ -3,6 +3,7 @@ import Crypto
 import Foundation
 import HostFiles
 import Planning
+import SimulatedCloud
 import StateStore
 import TestSupport
 import Testing
@@ -52,6 +53,22 @@ import Testing
             try await harness.delete()
             #expect(try await harness.store.images.list("demo").isEmpty)
             #expect(!FileManager.default.fileExists(atPath: "\(harness.folder)/state/.images/demo"), "the folder is deleted too")
+        }
+    }
+
+    private func machinesWithImage(_ harness: Harness) -> Int {
+        harness.simulator.with { $0.machines.values.count { $0.images?.contains("docker.io/library/web:1") == true } }
+    }
+
+    @Test func controlPlaneGetsImagesOnceItsTaintIsRemoved() async throws {
+        try await Harness.withCluster { harness in
+            _ = try await load([try archive("web", "web:1", in: harness)], harness)
+            let all = harness.simulator.with { $0.machines.count }
+            #expect(machinesWithImage(harness) == all - 1)
+            var cluster = try await harness.state().desired
+            cluster.spec.controlPlane.taints = []
+            try await harness.update(cluster)
+            #expect(machinesWithImage(harness) == all)
         }
     }
 
