@@ -30,7 +30,10 @@ import Testing
             #expect(try await load("website:1", harness) == [])
             let warnings = try await load("web:2", harness)
             #expect(warnings == ["machines keep docker.io/library/web:1, too; --replace drops other tags"])
-            #expect(try await load("web:3", replacing: true, harness) == [])
+            let dropped = try await load("web:3", replacing: true, harness)
+            #expect(
+                dropped.count == 1 && dropped[0].contains("won't get docker.io/library/web:1, docker.io/library/web:2, so"), "\(dropped)")
+            #expect(try await load("website:1", replacing: true, harness) == [])
             let images = try await harness.state().desired.spec.images?.map(\.name)
             #expect(images == ["docker.io/library/web:3", "docker.io/library/website:1"])
             #expect(try await harness.store.images.list("demo").count == 4, "two archives, each with its end marker")

@@ -38,11 +38,14 @@ public struct LoadImages: Sendable {
             if yes {
                 for archive in archives { try await imageStore.save(archive.file) }
             }
-            let earlier = replacing ? [] : (try await session.known().desired.spec.images ?? []).filter(isEarlier).map(\.name)
+            let earlier = (try await session.known().desired.spec.images ?? []).filter(isEarlier).map(\.name).joined(separator: ", ")
             let result = try await context.execute(run, in: session, yes: yes) { plan in
                 var plan = plan
                 if !earlier.isEmpty {
-                    plan.warnings.append("machines keep \(earlier.joined(separator: ", ")), too; --replace drops other tags")
+                    plan.warnings.append(
+                        replacing
+                            ? "new machines won't get \(earlier), so move any pods that still use an earlier tag to the new one"
+                            : "machines keep \(earlier), too; --replace drops other tags")
                 }
                 preview(plan)
             }.finalResult
