@@ -38,6 +38,22 @@ import Testing
         }
     }
 
+    @Test func previewNamesAMachineThatIsAddedOnlyToBeReplaced() async throws {
+        try await MatrixCluster(provider: .local, controlPlaneCount: 1).withCopy { shell in
+            let stored = await shell.run("get", "spec", "demo").output
+            let upgraded = stored.replacing("\(MatrixCluster.releases[0])", with: "\(MatrixCluster.releases[1])")
+            let warning = "demo-nodes-a-4 will first be added with the running release"
+            for (count, isWarned) in [(3, false), (4, true)] {
+                let file = try shell.write(upgraded.replacing("count: 3", with: "count: \(count)"), to: "cluster.yaml")
+                let preview = await shell.run("apply", "-f", file, "-o", "json")
+                #expect(preview.code == 0 && preview.output.contains(warning) == isWarned, "\(preview)")
+            }
+            await shell.expectSuccess("apply", "-f", "\(shell.folder)/cluster.yaml", "--yes")
+            let workers = shell.simulator.with { $0.machines.keys.filter { $0.contains("nodes") }.sorted() }
+            #expect(workers == (5...8).map { "demo-nodes-a-\($0)" })
+        }
+    }
+
     @Test func specAndPlanAreNotMixedUp() async throws {
         try await Shell.with { shell in
             let file = try shell.write(UsageTests.spec, to: "cluster.yaml")

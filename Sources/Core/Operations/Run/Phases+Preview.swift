@@ -64,6 +64,9 @@ extension Phases {
         var plan = first
         if isRollPhase, returning.isEmpty, let current, current.represents(all, beyond: own) {
             plan = current
+            let withHeldVersion = ([first] + later).flatMap(\.newMachines).filter { $0.version != nil }.map(\.name)
+            let interim = withHeldVersion.filter { all[$0]?.contains(.deleteMachine) == true }
+            if !interim.isEmpty { plan.warnings.append(Self.warning(onInterimMachines: interim)) }
         } else {
             var outages = current?.outages ?? []
             var startsFirst = current?.startsFirst ?? []
@@ -99,6 +102,11 @@ extension Phases {
             if added.contains(where: \.role.isNodeRole) { forecast.unknown.append("the machines that are added first are rolled as well") }
         }
         return (plan, forecast)
+    }
+
+    /// The roll shows these machines as if they were final, but an earlier phase creates them before the control plane is upgraded.
+    private static func warning(onInterimMachines names: [String]) -> Advice {
+        "\(names.joined(separator: ", ")) will first be added with the running release, and then replaced like the other machines"
     }
 
     /// A forecast lists only disruptions, but new machines cost money.
