@@ -1,3 +1,4 @@
+import ClusterModel
 import Foundation
 
 /// A copy of the tutorial's examples, and their images. There is no registry, so the images are built from the distribution's packages.
@@ -12,8 +13,9 @@ struct TutorialFiles: Sendable {
         try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: true)
         try FileManager.default.copyItem(atPath: Manual.root.appendingPathComponent("examples").path, toPath: "\(folder)/examples")
         let web = URL(filePath: "\(folder)/examples/notes/deploy/3-web.yaml")
-        try Data(try String(contentsOf: web, encoding: .utf8).replacing("policy/v1\n", with: "\(Setup.budgetVersion)\n").utf8).write(
-            to: web)
+        var text = try String(contentsOf: web, encoding: .utf8).replacing("policy/v1\n", with: "\(Setup.budgetVersion)\n")
+        if Setup.release?.isAtLeast(1, 27) != true { text.replace(#/ +matchLabelKeys:.*\n/#, with: "") }
+        try Data(text.utf8).write(to: web)
     }
 
     /// Builds one image for both the application, with its Dockerfile's packages, and a database that starts like the official image.

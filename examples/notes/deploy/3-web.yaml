@@ -24,7 +24,11 @@ spec:
     metadata: {labels: {app: web}}
     spec:
       topologySpreadConstraints: # Puts the pods on different nodes, if there are enough.
-        - {maxSkew: 1, topologyKey: kubernetes.io/hostname, whenUnsatisfiable: ScheduleAnyway, labelSelector: {matchLabels: {app: web}}}
+        - maxSkew: 1
+          topologyKey: kubernetes.io/hostname
+          whenUnsatisfiable: ScheduleAnyway
+          labelSelector: {matchLabels: {app: web}}
+          matchLabelKeys: [pod-template-hash] # Otherwise the old pods count during a release, and the new ones may share a node.
       containers:
         - name: web
           image: example.com/notes:1
