@@ -44,7 +44,7 @@ public struct LoadImages: Sendable {
                 if !earlier.isEmpty {
                     plan.warnings.append(
                         replacing
-                            ? "new machines won't get \(earlier), so move any pods that still use an earlier tag to the new one"
+                            ? "dropping \(earlier) from current and new machines; pods and rollbacks that use a dropped tag may fail"
                             : "machines keep \(earlier), too; --replace drops other tags")
                 }
                 preview(plan)
