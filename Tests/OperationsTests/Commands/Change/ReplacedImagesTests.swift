@@ -32,7 +32,7 @@ import Testing
             #expect(warnings == ["machines keep docker.io/library/web:1, too; --replace drops other tags"])
             let dropped = try await load("web:3", replacing: true, harness)
             let tags = "dropping docker.io/library/web:1, docker.io/library/web:2 from current and new machines"
-            #expect(dropped.count == 1 && dropped[0].contains(tags) && dropped[0].contains("rollbacks"), "\(dropped)")
+            #expect(dropped == ["\(tags); pods and rollbacks that use a dropped tag may fail"])
             #expect(try await load("website:1", replacing: true, harness) == [])
             let images = try await harness.state().desired.spec.images?.map(\.name)
             #expect(images == ["docker.io/library/web:3", "docker.io/library/website:1"])
