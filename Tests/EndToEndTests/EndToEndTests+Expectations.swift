@@ -71,6 +71,14 @@ extension EndToEndTests {
             "\(cluster)-control-plane-a-1", of: cluster, "stat --format '%n %i %w' /var/lib/etcd/member /var/lib/etcd/member/wal")
     }
 
+    /// Adds and removes a hard link to the worker's kubelet, as happens whenever another cluster on this host has a machine.
+    static func linkKubeletAsAnotherClusterWould(_ sharedCluster: SharedCluster) async throws {
+        let cloud = try await HostMachines(SharedCluster.name, of: sharedCluster.store).folder(in: sharedCluster.harness)
+        let kubelet = "\(cloud)/machines/\(try sharedCluster.worker.name)/wanted/opt/slipway/bin/kubelet"
+        try FileManager.default.linkItem(atPath: kubelet, toPath: "\(cloud)/kubelet")
+        try FileManager.default.removeItem(atPath: "\(cloud)/kubelet")
+    }
+
     /// Returns true for the output of `slipway ssh ... cat KEY`. The test requested those secrets, so the search skips them.
     static func isRequestedSecret(_ data: Data) -> Bool {
         data.starts(with: Data("FILE /etc/".utf8)) || data.starts(with: Data("apiVersion: apiserver".utf8))

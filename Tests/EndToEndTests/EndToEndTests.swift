@@ -118,6 +118,7 @@ struct EndToEndTests {
                 try check((result.output + result.errors).contains("no changes"), "it does not say 'no changes':\(result.outputTail)")
             }
             try await sharedCluster.store.slipway("plan", "cluster", SharedCluster.name, "--detailed-exit-code").expect(0)
+            try await Self.linkKubeletAsAnotherClusterWould(sharedCluster)
             let after = try await NoChangeSnapshot(sharedCluster)
             let differences = after.differences(from: before)
             try check(differences.isEmpty, "changed:\n\(differences.joined(separator: "\n"))")
@@ -127,6 +128,11 @@ struct EndToEndTests {
             try check(!requests.isEmpty, "the audit log has no request by Slipway, although it listed the nodes")
             let writes = requests.filter(\.isWrite)
             try check(writes.isEmpty, "Slipway wrote: \(writes)")
+            // Equal snapshots prove something only if they show a change to a shared binary, even one that keeps its content and mode.
+            let (worker, binary) = (try sharedCluster.worker, "/opt/slipway/bin/kube-proxy")
+            try await sharedCluster.on(worker, "chmod 755 \(binary)")
+            let noticed = try await NoChangeSnapshot(sharedCluster).differences(from: after)
+            try check(noticed.count == 1 && noticed[0].hasPrefix("\(binary) on \(worker.name): "), "the snapshots differ in: \(noticed)")
         }
     }
 

@@ -22,8 +22,11 @@ struct NoChangeSnapshot: Sendable {
         for path in Self.files(under: cloud, below: 3) where path.hasSuffix(".json") { facts[path] = try Self.fingerprint(path) }
         for path in [sharedCluster.harness.keyFile] { facts[path] = try Self.fingerprint(path) }
         for machine in sharedCluster.machines {
-            facts["services of \(machine.name)"] = try await sharedCluster.on(machine, Self.services)
-            facts["files of \(machine.name)"] = try await sharedCluster.on(machine, Self.deliveredFiles)
+            let listing = try await sharedCluster.on(machine, Self.services) + sharedCluster.on(machine, Self.deliveredFiles)
+            for line in listing.split(separator: "\n") {
+                let name = line.prefix { $0 != " " }
+                facts["\(name) on \(machine.name)"] = String(line.dropFirst(name.count + 1))
+            }
             facts["process 1 of \(machine.name)"] = host.leaders()[machine.name].map { "\($0)" }
         }
         auditEnd = try AuditLog.lines(of: auditLog).count
@@ -35,17 +38,22 @@ struct NoChangeSnapshot: Sendable {
         }
     }
 
-    /// Prints each service's start time, restart count and process ID.
+    /// Prints a line for each service, with its name, start time, restart count and process ID.
     private static let services = """
         for unit in etcd kube-apiserver kube-controller-manager kube-scheduler kubelet kube-proxy containerd \
             slipway-api-address slipway-pod-bridge ssh; do
-            systemctl show "$unit" --property=Id,NRestarts,ActiveState,ActiveEnterTimestampMonotonic,MainPID
+            properties=$(systemctl show "$unit" --property=NRestarts,ActiveState,ActiveEnterTimestampMonotonic,MainPID) || exit
+            echo "$unit" $properties
         done
         """
 
-    /// Lists the installed files, with the time of the last change to their content or mode.
+    /// Prints a line for each installed file, with its path and the time of the last change to its content or mode.
+    ///
+    /// Preinstalled binaries are hard links that all machines of the host share, so every new or deleted machine of another cluster moves
+    /// that time. They get their modification time instead. A machine that changes one gets a private copy, which has a single link.
     private static let deliveredFiles = """
-        find /etc/slipway /etc/kubernetes /opt/slipway /etc/systemd/system -type f -exec stat --format '%n %i %s %Z %a' {} + | sort
+        find /etc/slipway /etc/kubernetes /opt/slipway /etc/systemd/system -type f \
+            '(' -links 1 -printf '%p %i %s %m changed %C@\\n' -o -printf '%p %i %s %m modified %T@\\n' ')'
         """
 
     // MARK: The audit log
