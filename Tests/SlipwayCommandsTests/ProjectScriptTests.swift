@@ -18,6 +18,16 @@ import Testing
         #expect(run.code == 2 && run.messages.contains("make container"), "\(run)")
     }
 
+    /// CI keeps only the summary, so it has to show why a test failed.
+    @Test func summaryKeepsTheUnindentedLinesOfAFailure() async throws {
+        let run = try await run(
+            #"""
+            printf '%s\n' '✘ Test a() recorded an issue: changed:' first second third fourth fifth '✘ Test a() failed' other >log
+            bash -c 'indent() { cat; }; . "$ROOT/scripts/testing/runner.sh"; first_issues log'
+            """#)
+        #expect(run.output == "✘ Test a() recorded an issue: changed:\nfirst\nthird\nfourth\nfifth\n", "\(run)")
+    }
+
     @Test func hostCheckNamesAnotherArchitecture() async throws {
         let run = try await run(#"fake uname 'echo aarch64'; "$ROOT/scripts/prepare/host" demo"#)
         #expect(run.code == 1 && run.messages.contains("its processor is aarch64"), "\(run)")

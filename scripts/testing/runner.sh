@@ -40,7 +40,7 @@ count_log() {
 first_issues() {
   awk '
     function flush(  i) { for (i = 1; i <= count; i++) if (i == 1 || i > count - 3) print kept[i]; count = 0 }
-    is_issue && /^(↳| )/ { kept[++count] = $0; next }
+    is_issue && !/^[^ ]+ (Test|Suite) / { kept[++count] = $0; next }
     { flush(); is_issue = /^[^ ]+ Test .*recorded an issue/; if (is_issue) print }
     END { flush() }' "$1" | cut -c 1-300 | head -n 12 | indent || true
 }
