@@ -22,7 +22,12 @@ struct DeleteTests {
         let cloud = try project.laterCloud()
         let footprint = ClusterFootprint(identity: Project.cluster, store: Project.tags[Tag.store], machines: machines)
         #expect(try await cloud.clusters() == [footprint])
-        #expect(try await cloud.warnings(onDeleting: Project.cluster).map { $0.hasSuffix("deleted with it: web") } == [true])
+        let address = try #require(try await project.all("floating_ips").first?["ip"]?.text)
+        #expect(
+            try await cloud.warnings(onDeleting: Project.cluster) == [
+                "these will be deleted with the network: floating IP \(address), firewall demo-0123abcd",
+                "these load balancers were created for the cluster's Services, and will be deleted with it: web",
+            ])
         #expect(try await failure { try await cloud.deleteNetwork(Project.cluster) }.code == .refused)
         try await project.mock.inject(.lostResponse, into: "DELETE /servers/{id}")
         for name in machines { try await cloud.deleteMachine(Project.cluster, name: name) }

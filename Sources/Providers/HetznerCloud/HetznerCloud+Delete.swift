@@ -29,8 +29,15 @@ extension HetznerCloud {
     public func warnings(onDeleting cluster: ClusterIdentity) async throws -> [String] {
         try await at(Address(.network, cluster.name), doing: "looking for what was created for the cluster") {
             () async throws -> [String] in
-            let found = try await attachments(try await observedInventory(cluster))
+            let inventory = try await observedInventory(cluster)
+            let found = try await attachments(inventory)
             var warnings: [String] = []
+            let parts: [String?] = [
+                inventory.floatingIP.map { "floating IP \($0.ip)" }, inventory.loadBalancer.map { "load balancer \($0.name)" },
+                inventory.firewall.map { "firewall \($0.name)" },
+            ]
+            let listed = parts.compactMap(\.self).joined(separator: ", ")
+            if !listed.isEmpty { warnings.append("these will be deleted with the network: \(listed)") }
             if !found.loadBalancers.isEmpty {
                 let names = found.loadBalancers.map(\.name).joined(separator: ", ")
                 warnings.append("these load balancers were created for the cluster's Services, and will be deleted with it: \(names)")
