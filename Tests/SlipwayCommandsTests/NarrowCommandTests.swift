@@ -166,6 +166,47 @@ import Testing
         }
     }
 
+    /// Without a kubeconfig, kubectl would silently keep using the user's previous cluster.
+    @Test(arguments: Command.allCases.filter { $0 != .deleteControlPlaneMachine })
+    func commandThatBuildsAPreviewedClusterExportsItsKubeconfig(_ command: Command) async throws {
+        let cluster = MatrixCluster(provider: command == .patch ? .aws : .local, controlPlaneCount: 1)
+        try await cluster.withCopy { shell in
+            try await MatrixSituation.onlyPreviewed.arrange(cluster, machine: "", in: shell)
+            let arguments: [String]
+            switch command {
+            case .start, .stop, .patch: arguments = command.rawValue.split(separator: " ").map(String.init) + ["demo"]
+            case .rotate: arguments = Shell.arguments("rotate --encryption-key")
+            case .deleteMachine, .deleteControlPlaneMachine: arguments = ["delete", "machine", "demo", "demo-nodes-a-1"]
+            case .createPool: arguments = createPool("more", on: "", in: cluster)
+            case .deletePool:
+                try await shell.require("set", "pools=[{name: nodes, count: 1}, {name: batch, count: 1}]")
+                arguments = ["delete", "pool", "demo", "batch"]
+            case .loadImage: arguments = try loadImage(shell)
+            case .loginRegistry:
+                arguments = ["login", "registry", "demo", "shop.example", "-u", "a", "--password-file", try secretFile(shell)]
+            case .loginBackups:
+                try await shell.require("set backups.store=s3://snapshots backups.endpoint=http://127.0.0.1:9")
+                arguments = ["login", "backups", "demo", "--access-key-id", "the-key", "--secret-file", try secretFile(shell)]
+            }
+            let run = await shell.run(arguments + ["--yes"])
+            let isBuilt = !shell.machines(.controlPlane).isEmpty
+            let kubeconfig = (try? String(contentsOfFile: "\(shell.folder)/kube/config", encoding: .utf8)) ?? ""
+            #expect(kubeconfig.contains("current-context: demo") == isBuilt, "\(run.messages)")
+            #expect(isBuilt == [.createPool, .loadImage].contains(command), "\(run.messages)")
+            if command == .deleteMachine { #expect(run.messages.hasSuffix("create them: slipway update cluster demo --yes\n")) }
+        }
+    }
+
+    @Test func upgradeWithNothingToDoLeavesAPreviewedClusterAlone() async throws {
+        let cluster = MatrixCluster(provider: .local, controlPlaneCount: 1)
+        try await cluster.withCopy { shell in
+            try await MatrixSituation.onlyPreviewed.arrange(cluster, machine: "", in: shell)
+            try await shell.require("set kubernetesVersion=\(Self.newRelease)")
+            try await shell.require("upgrade --yes")
+            #expect(shell.machines(.controlPlane).isEmpty)
+        }
+    }
+
     @Test func startAfterUpdateKeepsWhatWasApplied() async throws {
         let cluster = MatrixCluster(provider: .local, controlPlaneCount: 1)
         try await cluster.withCopy { shell in

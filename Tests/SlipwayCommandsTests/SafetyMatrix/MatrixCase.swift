@@ -173,7 +173,10 @@ struct MatrixCase: Sendable, CustomStringConvertible {
     /// A command that succeeds leaves a usable cluster. If it fails, its advice solves the problem within three commands.
     private func outcomeViolations(of line: [String], machine: String, run: Shell.Run, in shell: Shell) async throws -> [String] {
         guard run.code != 0 else {
-            guard [.create, .update, .reconcile].contains(command), !situation.isLasting, situation != .workerRecovers else { return [] }
+            let hasBuilt = situation == .onlyPreviewed && !shell.machines(.controlPlane).isEmpty
+            guard hasBuilt || [.create, .update, .reconcile].contains(command), !situation.isLasting, situation != .workerRecovers else {
+                return []
+            }
             let kubeconfig = (try? String(contentsOfFile: "\(shell.folder)/kube/config", encoding: .utf8)) ?? ""
             if !kubeconfig.contains("current-context: demo") { return ["outcome: the kubeconfig lacks the cluster"] }
             let report = await shell.run(Shell.arguments("validate"))

@@ -42,7 +42,8 @@ extension CommandContext {
             }
             throw error
         }
-        _ = await early.apiCameUp()
+        // A command that has nothing to do, such as an upgrade without a newer release, leaves a previewed cluster unbuilt.
+        if await !early.apiCameUp(), try await context.store.readState(name)?.machines.isEmpty == true { return }
         try await file.exportCreated(name, ttl: ttl, context: context, console: console)
     }
 }

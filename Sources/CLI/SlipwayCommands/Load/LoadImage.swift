@@ -40,7 +40,7 @@ struct LoadImageCommand: AsyncParsableCommand {
     func run() async throws {
         let preview = Preview(console: Console.current, options: run)
         try await SavedImages.with(images) { archives in
-            try await CommandContext.with(store, run: run) { context in
+            try await CommandContext.building(name, store, run: run) { context in
                 let result = try await LoadImages(context)(
                     name, archives.map { ($0.file, $0.images) }, replacing: replace, yes: run.yes
                 ) { preview.show($0) }

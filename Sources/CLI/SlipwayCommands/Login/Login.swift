@@ -43,7 +43,7 @@ struct LoginRegistry: AsyncParsableCommand {
     func run() async throws {
         let preview = Preview(console: Console.current, options: run)
         let login = try username.map { try Login.credentials(of: $0, secret: "password", in: passwordFile, isNeeded: run.yes) }
-        try await CommandContext.with(store, run: run) { context in
+        try await CommandContext.building(name, store, run: run) { context in
             let result = try await StoreLogin(context)(name, registry: registry, login: login, yes: run.yes) { preview.show($0) }
             try preview.finish(result)
         }
@@ -85,7 +85,7 @@ struct LoginBackups: AsyncParsableCommand {
     func run() async throws {
         let preview = Preview(console: Console.current, options: run)
         let login = try accessKeyId.map { try Login.credentials(of: $0, secret: "secret", in: secretFile, isNeeded: run.yes) }
-        try await CommandContext.with(store, run: run) { context in
+        try await CommandContext.building(name, store, run: run) { context in
             try preview.finish(try await StoreLogin(context).forBackups(of: name, login: login, yes: run.yes) { preview.show($0) })
         }
     }

@@ -41,7 +41,7 @@ struct UpgradeClusterCommand: AsyncParsableCommand {
         let console = Console.current
         let preview = Preview(console: console, options: run)
         let assets = try assets.map { try AssetSources.canonical($0) }
-        try await CommandContext.with(store, run: run, interactive: interactive, check: check) { context in
+        try await CommandContext.building(name, store, run: run, interactive: interactive, check: check) { context in
             let options = UpgradeCluster.Options(
                 version: try await to?.version(toUpgrade: name, assets: assets, context: context), assets: assets, drain: drain.overrides,
                 breaksClients: breakClients)

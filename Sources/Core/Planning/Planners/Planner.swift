@@ -160,7 +160,9 @@ public enum Planner {
         throw SlipwayError(
             .notFound, at: Address(.cluster, input.state.name), doing: "planning the rolling update",
             cause: "the cluster has no \(missing.what)",
-            hint: "the cluster has: \(missing.known.joined(separator: ", "))")
+            hint: missing.known.isEmpty
+                ? "it has no machines yet; create them: \(slipway: "update cluster \(input.state.name) --yes")"
+                : "the cluster has: \(missing.known.joined(separator: ", "))")
     }
 
     /// Checks that `desired` changes nothing that cannot change once machines exist.
