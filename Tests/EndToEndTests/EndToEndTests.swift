@@ -265,7 +265,8 @@ struct EndToEndTests {
             try check(there == "\(image)\n", "the worker has: \(there)")
             let plan = try await sharedCluster.store.slipway("update", "cluster", SharedCluster.name).expect(0).output
             try check(plan.contains("no changes"), "there is still something to do: \(plan)")
-            try await sharedCluster.update(spec + "  images: []\n")
+            let dropped = try await sharedCluster.update(spec + "  images: []\n")
+            try dropped.expectErrors(contain: "warning: dropping \(image) from")
         }
     }
 

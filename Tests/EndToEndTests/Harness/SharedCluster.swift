@@ -38,10 +38,11 @@ struct SharedCluster: Sendable {
     }
 
     /// Updates the cluster to this spec.
-    func update(_ spec: String) async throws {
+    @discardableResult
+    func update(_ spec: String) async throws -> ProgramResult {
         let file = "\(harness.folder)/wanted.yaml"
         try Data(spec.utf8).write(to: URL(filePath: file))
-        try await store.slipway("update", "cluster", Self.name, "-f", file, "--yes").expect(0)
+        return try await store.slipway("update", "cluster", Self.name, "-f", file, "--yes").expect(0)
     }
 
     @discardableResult

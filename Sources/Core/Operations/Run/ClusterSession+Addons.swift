@@ -72,6 +72,7 @@ extension ClusterSession {
             if action.name == .removeAddon, name == AddonSpec.loadBalancerController {
                 forecast.warnings += try await strandedLoadBalancers(access)
             }
+            if name == Addon.imagesName { plan.warnings += try await droppedImages(of: desired.spec, access) }
             if action.name == .applyAddon {
                 let now = objects.filter { ChartHook($0)?.isFor(upgrade: record?.wasInstalled ?? false) != false }
                 changingKinds += DefinedKind.all(in: objects)
@@ -119,6 +120,13 @@ extension ClusterSession {
             plan.warnings += RenderingGaps(of: installed).warningsOnRemoval
         }
         if !notes.isEmpty { plan.notes = (plan.notes ?? []) + notes }
+    }
+
+    /// Warns about the loaded images that a spec no longer lists. No registry may have them, and nothing fails until a pod moves.
+    private func droppedImages(of spec: ClusterSpec, _ access: any ClusterAccess) async throws -> [Advice] {
+        let kept = Set((spec.images ?? []).map(\.name))
+        let tags = try await Addon.loadedImageNames(in: access).filter { !kept.contains($0) }.joined(separator: ", ")
+        return tags.isEmpty ? [] : ["dropping \(tags) from current and new machines; pods and rollbacks that use a dropped tag may fail"]
     }
 
     /// Warns about the load balancers that nothing would update or delete once the Load Balancer Controller is removed.

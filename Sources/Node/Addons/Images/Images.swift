@@ -1,7 +1,14 @@
-import ClusterModel
+public import ClusterModel
 
 extension Addon {
     public static let imagesName = "images"
+    private static let imageListName = "slipway-images"
+
+    /// Returns the loaded images that a running cluster has, which may differ from those in the stored spec.
+    public static func loadedImageNames(in cluster: any ClusterAccess) async throws -> [String] {
+        let list = try await cluster.get(path: "/api/v1/namespaces/kube-system/configmaps/\(imageListName)")?["data"]?["images"]?.text
+        return (list ?? "").split(separator: "\n").map { String($0.prefix { $0 != " " }) }
+    }
 
     /// Returns the add-on for images that the user loaded. Its only object is a ConfigMap that lists them.
     static func loadedImages(_ spec: ClusterSpec) -> Addon? {
@@ -14,7 +21,7 @@ extension Addon {
             """
             apiVersion: v1
             kind: ConfigMap
-            metadata: {name: slipway-images, namespace: kube-system}
+            metadata: {name: \(imageListName), namespace: kube-system}
             data:
             \(placement)  images: |
             \(images.map { "    \($0.name) \($0.sha256)" }.joined(separator: "\n"))

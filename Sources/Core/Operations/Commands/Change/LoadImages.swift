@@ -41,12 +41,7 @@ public struct LoadImages: Sendable {
             let earlier = (try await session.known().desired.spec.images ?? []).filter(isEarlier).map(\.name).joined(separator: ", ")
             let result = try await context.execute(run, in: session, yes: yes) { plan in
                 var plan = plan
-                if !earlier.isEmpty {
-                    plan.warnings.append(
-                        replacing
-                            ? "dropping \(earlier) from current and new machines; pods and rollbacks that use a dropped tag may fail"
-                            : "machines keep \(earlier), too; --replace drops other tags")
-                }
+                if !replacing, !earlier.isEmpty { plan.warnings.append("machines keep \(earlier), too; --replace drops other tags") }
                 preview(plan)
             }.finalResult
             if yes { try await imageStore.removeAll(but: Set((try await session.known().desired.spec.images ?? []).map(\.sha256))) }
