@@ -26,7 +26,7 @@ import Testing
     /// Decodes the bytes that the script's printf produces, to check that they are a valid DNS query.
     @Test func queriesTheKubernetesService() async throws {
         let script = DNSProbe.script(Fixtures.address("10.96.0.10")).text
-        let question = try #require(script.split(separator: " | ").first)
+        let question = try #require(script.firstMatch(of: /printf '.*?'/)?.output)
         let bytes = try await Shell.run("\(question) | od -An -v -tu1").output.split(whereSeparator: \.isWhitespace).compactMap {
             UInt8($0)
         }

@@ -561,6 +561,28 @@ struct EndToEndTests {
         }
     }
 
+    /// Right after a create, the DNS pods are ready a moment before kube-proxy routes to them.
+    @Test("validate passes although its first DNS queries are refused")
+    func briefRefusalOfDNSIsNoProblem() async throws {
+        try await withHarness { harness in
+            let sharedCluster = try await harness.sharedCluster()
+            try await sharedCluster.installAddonsAndRegistries()
+            // A lookup uses one connection from a worker, and every node tries three queries in a row.
+            let refusals = [(try sharedCluster.worker, "tcp --syn", 1), (try sharedCluster.control, "udp", 3)].map { machine, kind, count in
+                let limit = "-m limit --limit 1/hour --limit-burst \(count)"
+                return (machine: machine, count: count, rule: "OUTPUT -p \(kind) -m conntrack --ctorigdst 10.96.0.10 \(limit) -j REJECT")
+            }
+            for refusal in refusals { try await sharedCluster.on(refusal.machine, "iptables -w -I \(refusal.rule)") }
+            let report = try await sharedCluster.store.validate(SharedCluster.name)
+            for refusal in refusals {
+                let counters = try await sharedCluster.on(refusal.machine, "iptables -w -vnxL OUTPUT && iptables -w -D \(refusal.rule)")
+                let refused = counters.firstMatch(of: /([0-9]+) +[0-9]+ REJECT .*limit/).flatMap { Int($0.1) }
+                try check(refused == refusal.count, "\(refusal.machine.name) didn't refuse \(refusal.count) packets:\n\(counters)")
+            }
+            try check(report.isHealthy, "the cluster is:\(report.text)")
+        }
+    }
+
     @Test("an image is pulled through the registry's mirror, with the stored login")
     func imageIsPulledThroughMirror() async throws {
         try await withHarness { harness in

@@ -235,6 +235,8 @@ test_dns_service() {
     # A DNS pod on this bridge may remember an earlier pod with this address. A direct query corrects that.
     [ -z "$has_pod" ] || for server in $DNS_PODS; do query "$server" "$DNS_QUERY" 1 >/dev/null; done
     code=$(response_code "$DNS_SERVICE" "$DNS_QUERY")
+    # Kube-proxy refuses queries for up to a second after the DNS pods are ready, and refused tries take no time.
+    [ -n "$code" ] || code=$(sleep 1 && response_code "$DNS_SERVICE" "$DNS_QUERY")
     # Each query goes to a random DNS pod, so retries hide a path that is broken for only some of them.
     if [ -n "$has_pod" ] && [ "$(lost_queries 6 1)" != 0 ]; then
         lost=$(lost_queries 16 3)

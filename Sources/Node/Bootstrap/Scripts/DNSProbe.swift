@@ -8,9 +8,11 @@ public enum DNSProbe {
     /// - Parameter service: The Service as `NAME.NAMESPACE`.
     public static func script(_ server: IPv4Address, service: String? = nil) -> HostScript {
         let message = query(service: service ?? apiService)
+        // Kube-proxy refuses connections for up to a second after the DNS pods are ready, so also right after a create.
+        let wait = "timeout 3 socat -u /dev/null TCP4:\(server):53,retry=30,interval=0.1 2>/dev/null; "
         return HostScript(
             .queryDNS(server: server),
-            "printf '\(escaped([0, UInt8(message.count)] + message))' "
+            wait + "printf '\(escaped([0, UInt8(message.count)] + message))' "
                 + "| socat -t 5 -T 5 - TCP4:\(server):53,connect-timeout=5 | od -An -v -tu1")
     }
 
