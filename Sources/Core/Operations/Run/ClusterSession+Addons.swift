@@ -40,6 +40,25 @@ extension ClusterSession {
         return plan
     }
 
+    /// Warns about the loaded images that a spec no longer lists. No registry may have them, and nothing fails until a pod moves.
+    func addingDroppedImages(_ plan: Plan, desired: Cluster, state: ClusterState, seen: Observation) async throws -> Plan {
+        guard state.etcd.isInitialised, plan.intent != .stop else { return plan }
+        let loaded: [String]
+        if seen.cluster.api.status == .ready {
+            guard plan.steps.contains(where: { $0.address == Address(.addon, Addon.imagesName) }) else { return plan }
+            // The cluster's own list is still right after a run that stored the spec and was killed.
+            loaded = try await Addon.loadedImageNames(in: clusterAccess(state.refreshed(by: seen.cloud)))
+        } else {
+            loaded = (try await AppliedSpec.read(for: state, in: context.store).cluster.spec.images ?? []).map(\.name)
+        }
+        let kept = Set((desired.spec.images ?? []).map(\.name))
+        let tags = loaded.filter { !kept.contains($0) }.joined(separator: ", ")
+        guard !tags.isEmpty else { return plan }
+        var plan = plan
+        plan.warnings.append("dropping \(tags) from current and new machines; pods and rollbacks that use a dropped tag may fail")
+        return plan
+    }
+
     /// Adds the expected effects on Kubernetes objects to a plan: which are deleted with their add-ons, which data and outside changes are
     /// overwritten, and which the API rejects. Problems that the API can't predict are reported during the run.
     func addingObjectForecast(_ plan: Plan, desired: Cluster, state: ClusterState, seen: Observation, drain: DrainOverrides) async throws
@@ -72,7 +91,6 @@ extension ClusterSession {
             if action.name == .removeAddon, name == AddonSpec.loadBalancerController {
                 forecast.warnings += try await strandedLoadBalancers(access)
             }
-            if name == Addon.imagesName { plan.warnings += try await droppedImages(of: desired.spec, access) }
             if action.name == .applyAddon {
                 let now = objects.filter { ChartHook($0)?.isFor(upgrade: record?.wasInstalled ?? false) != false }
                 changingKinds += DefinedKind.all(in: objects)
@@ -120,13 +138,6 @@ extension ClusterSession {
             plan.warnings += RenderingGaps(of: installed).warningsOnRemoval
         }
         if !notes.isEmpty { plan.notes = (plan.notes ?? []) + notes }
-    }
-
-    /// Warns about the loaded images that a spec no longer lists. No registry may have them, and nothing fails until a pod moves.
-    private func droppedImages(of spec: ClusterSpec, _ access: any ClusterAccess) async throws -> [Advice] {
-        let kept = Set((spec.images ?? []).map(\.name))
-        let tags = try await Addon.loadedImageNames(in: access).filter { !kept.contains($0) }.joined(separator: ", ")
-        return tags.isEmpty ? [] : ["dropping \(tags) from current and new machines; pods and rollbacks that use a dropped tag may fail"]
     }
 
     /// Warns about the load balancers that nothing would update or delete once the Load Balancer Controller is removed.

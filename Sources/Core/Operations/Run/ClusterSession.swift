@@ -181,6 +181,7 @@ struct ClusterSession: Sendable {
             var plan = try await addingOutages(to: plan, towards: desired, seen: current, drain: drain)
             plan = await addingWebhookNotice(to: plan, state: state, seen: current)
             plan = try await addingDrift(plan, desired: desired, state: state, seen: seen)
+            plan = try await addingDroppedImages(plan, desired: desired, state: state, seen: seen)
             plan = try await addingHelmForecast(plan, desired: desired, state: state, seen: seen, drain: drain)
             return try await addingObjectForecast(plan, desired: desired, state: state, seen: seen, drain: drain)
         }

@@ -60,7 +60,7 @@ struct ImageStore: Sendable {
         return nil
     }
 
-    /// Removes all other archives. Call this under the cluster's lock with the stored spec's digests: another user may have loaded one.
+    /// Removes all other archives. Call this under the cluster's lock with the specs' digests: another user may have loaded one.
     func removeAll(but digests: Set<String> = []) async throws {
         let wanted = digests.map { "\(cluster)/\($0)/" }
         try await files.removeLeftovers(cluster)
@@ -79,9 +79,9 @@ struct ImageStore: Sendable {
                 .notFound, at: Address(.cluster, cluster), doing: "checking the spec's images",
                 cause: "\(files.location) has no archive of \(image.name) with the digest \(image.sha256.prefix(12))",
                 hint: stored == nil
-                    ? "take images out of the spec, and load them once the cluster is there: \(slipway: "load image \(cluster) ARCHIVE --yes")"
-                    : "take images out of the spec: the cluster then keeps those that it has; or load it first: "
-                        + "\(slipway: "load image \(cluster) ARCHIVE --yes")")
+                    ? "leave the field images out of the spec, and load them once the cluster is there: \(slipway: "load image \(cluster) ARCHIVE --yes")"
+                    : "load it first: \(slipway: "load image \(cluster) ARCHIVE --yes"); "
+                        + "or leave the whole field images out of the spec, so that the cluster keeps those that it has")
         }
     }
 

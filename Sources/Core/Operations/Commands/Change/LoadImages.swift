@@ -21,15 +21,14 @@ public struct LoadImages: Sendable {
         let isEarlier = { @Sendable (old: ImageSpec) in
             !loaded.contains { $0.name == old.name } && ContainerImage(old.name).map { repositories.contains($0.untagged) } == true
         }
-        let amendment = Amendment { cluster in
+        let load = { (cluster: inout Cluster) in
             let kept = (cluster.spec.images ?? []).filter { old in
                 !loaded.contains { $0.name == old.name } && !(replacing && isEarlier(old))
             }
             cluster.spec.images = (kept + loaded).sorted { $0.name < $1.name }
-        } copy: { edited, applied in
-            applied.spec.images = edited.spec.images
         }
-        var run = PlanRun(amendment)
+        // Copying the stored list would also apply a pending removal of other images.
+        var run = PlanRun(Amendment(edit: load, copy: { _, applied in load(&applied) }))
         // A preview doesn't save the archives.
         run.needsImages = yes
         // Hold one lock throughout: other commands would remove an archive that no spec lists yet.
@@ -44,7 +43,11 @@ public struct LoadImages: Sendable {
                 if !replacing, !earlier.isEmpty { plan.warnings.append("machines keep \(earlier), too; --replace drops other tags") }
                 preview(plan)
             }.finalResult
-            if yes { try await imageStore.removeAll(but: Set((try await session.known().desired.spec.images ?? []).map(\.sha256))) }
+            if yes {
+                let state = try await session.known()
+                let specs = [state.desired, try await AppliedSpec.read(for: state, in: context.store).cluster]
+                try await imageStore.removeAll(but: Set(specs.flatMap { $0.spec.images ?? [] }.map(\.sha256)))
+            }
             return result
         }
     }
