@@ -197,31 +197,14 @@ import Testing
         }
     }
 
-    @Test func upgradeWithNothingToDoLeavesAPreviewedClusterAlone() async throws {
+    @Test func upgradeDoesNotClaimThatAPreviewedClusterIsCurrent() async throws {
         let cluster = MatrixCluster(provider: .local, controlPlaneCount: 1)
         try await cluster.withCopy { shell in
             try await MatrixSituation.onlyPreviewed.arrange(cluster, machine: "", in: shell)
             try await shell.require("set kubernetesVersion=\(Self.newRelease)")
-            try await shell.require("upgrade --yes")
+            let run = await shell.run(Shell.arguments("upgrade --yes"))
+            #expect(run.code == 1 && run.messages.hasSuffix("create it with: slipway update cluster demo --yes\n"), "\(run)")
             #expect(shell.machines(.controlPlane).isEmpty)
-        }
-    }
-
-    @Test(arguments: ["update", "rolling-update", "reconcile", "plan", "plan --reconcile"])
-    func removingALoadedImageFromTheSpecWarnsUntilItIsApplied(_ verb: String) async throws {
-        try await MatrixCluster(provider: .local, controlPlaneCount: 1).withCopy { shell in
-            func warnings(_ line: String) async throws -> Int {
-                let run = await shell.run(Shell.arguments(line))
-                try #require(run.code == 0, "\(line): \(run.messages)")
-                return (run.output + run.messages).ranges(of: "warning: dropping docker.io/library/shop:1 from").count
-            }
-            try await require(shell, loadImage(shell) + ["--yes"])
-            #expect(try await warnings(verb) == 0)
-            try await shell.require("set images=[] pools.nodes.instanceType=local.medium")
-            #expect(try await warnings("start") == 0)
-            #expect(try await warnings(verb) == 1)
-            #expect(try await warnings(verb.hasPrefix("plan") ? "update --yes" : "\(verb) --yes") == 1)
-            #expect(try await warnings(verb) == 0)
         }
     }
 

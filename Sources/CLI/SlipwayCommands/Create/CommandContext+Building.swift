@@ -15,7 +15,7 @@ extension CommandContext {
         try await with(options, run: run, interactive: interactive, check: check) { context in
             guard run.yes else { return try await work(context) }
             let state = try? await context.store.readState(name)
-            let isFirstBuild = state?.machines.values.allSatisfy { $0.isNew == true || !$0.isNode } ?? mayCreate
+            let isFirstBuild = state?.hasNeverServed ?? mayCreate
             guard isFirstBuild else { return try await work(context) }
             try await exportingKubeconfig(of: name, ttl: AdminCertificate.defaultLifetime, context: context, work)
         }
@@ -42,8 +42,7 @@ extension CommandContext {
             }
             throw error
         }
-        // A command that has nothing to do, such as an upgrade without a newer release, leaves a previewed cluster unbuilt.
-        if await !early.apiCameUp(), try await context.store.readState(name)?.machines.isEmpty == true { return }
+        _ = await early.apiCameUp()
         try await file.exportCreated(name, ttl: ttl, context: context, console: console)
     }
 }

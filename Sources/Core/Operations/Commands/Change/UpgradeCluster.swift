@@ -34,6 +34,12 @@ public struct UpgradeCluster: Sendable {
     ) async throws -> [OperationResult] {
         var results: [OperationResult] = []
         let versions = try await path(name, options)
+        // An empty result would claim that the cluster runs the newest release.
+        if versions.isEmpty, try await context.recoveredState(of: name).hasNeverServed {
+            throw SlipwayError(
+                .failed, at: Address(.cluster, name), doing: "planning the upgrade", cause: "the cluster has not been created yet",
+                hint: "create it with: \(slipway: "update cluster \(name) --yes")")
+        }
         for (index, version) in versions.enumerated() {
             let state = try await context.recoveredState(of: name)
             let stored = state.desired.spec.kubernetesVersion ?? version
