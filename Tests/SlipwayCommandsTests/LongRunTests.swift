@@ -68,6 +68,13 @@ import Testing
         #expect(run.messages.contains("there is no long suite z") && run.messages.contains("results.json is damaged"), "\(run)")
     }
 
+    /// A package that a suite installed by itself would count as a change to the host.
+    @Test(arguments: [("", "browser\nguest\n"), ("HetznerBootTests VirtualMachineTests", "guest\n"), ("UpgradeTests", "")])
+    func packagesOfSuitesAreKnownInAdvance(suites: String, purposes: String) async throws {
+        let run = try await run([], #""$ROOT/scripts/testing/long-suite" --setup \#(suites)"#)
+        #expect(run.code == 0 && run.output == purposes, "\(run)")
+    }
+
     @Test func everySuiteWithMachinesIsListedOnce() async throws {
         let script = #"""
             cd "$ROOT"
