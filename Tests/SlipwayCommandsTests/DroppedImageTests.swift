@@ -1,4 +1,3 @@
-import Assets
 import ClusterModel
 import Foundation
 import SimulatedCloud
@@ -9,15 +8,9 @@ import Testing
 @Suite struct DroppedImageTests {
     private func withLoadedImage(_ body: (Shell) async throws -> Void) async throws {
         try await MatrixCluster(provider: .local, controlPlaneCount: 1).withCopy { shell in
-            #expect(try await warnings(of: load("shop:1", shell) + ["--yes"], shell) == 0)
+            #expect(try await warnings(of: shell.loadArguments(for: "shop:1") + ["--yes"], shell) == 0)
             try await body(shell)
         }
-    }
-
-    private func load(_ image: String, _ shell: Shell) throws -> [String] {
-        let path = "\(shell.folder)/image.tar"
-        try Data(ImageArchive(name: image, files: [.init(path: "/shop", content: .bytes([1]))]).archive()).write(to: URL(filePath: path))
-        return ["load", "image", "demo", path]
     }
 
     /// Runs a command that has to succeed, and returns how often it warned about dropping the first image.
@@ -48,7 +41,7 @@ import Testing
         try await withLoadedImage { shell in
             try await shell.require("stop --yes")
             #expect(try await warnings(of: "update", shell) == 0)
-            #expect(try await warnings(of: load("shop:2", shell) + ["--replace"], shell) == 1)
+            #expect(try await warnings(of: shell.loadArguments(for: "shop:2") + ["--replace"], shell) == 1)
             try await shell.require("set images=[]")
             for line in Self.previews { #expect(try await warnings(of: line, shell) == 1, "\(line)") }
             for line in ["stop", "start"] { #expect(try await warnings(of: line, shell) == 0, "\(line)") }
@@ -58,7 +51,7 @@ import Testing
     @Test func loadingAnotherImageLeavesAStoredRemovalPending() async throws {
         try await withLoadedImage { shell in
             try await shell.require("set images=[]")
-            #expect(try await warnings(of: load("cart:1", shell) + ["--yes"], shell) == 0)
+            #expect(try await warnings(of: shell.loadArguments(for: "cart:1") + ["--yes"], shell) == 0)
             // The new machine gets the image from the store, which must still have its archive.
             #expect(try await warnings(of: ["delete", "machine", "demo", "demo-nodes-a-1", "--yes"], shell) == 0)
             let images = shell.simulator.with { $0.machines.values.filter { $0.record.role == .worker }.map { $0.images ?? [] } }

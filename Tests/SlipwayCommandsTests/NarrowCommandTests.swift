@@ -1,4 +1,3 @@
-import Assets
 import ClusterModel
 import Foundation
 import SimulatedCloud
@@ -57,12 +56,6 @@ import Testing
 
     private func addBatchPool(to cluster: MatrixCluster, _ shell: Shell) async throws {
         try await require(shell, createPool("batch", on: "192.0.2.31", in: cluster) + ["--yes"])
-    }
-
-    private func loadImage(_ shell: Shell) throws -> [String] {
-        let path = "\(shell.folder)/image.tar"
-        try Data(ImageArchive(name: "shop:1", files: [.init(path: "/shop", content: .bytes([1]))]).archive()).write(to: URL(filePath: path))
-        return ["load", "image", "demo", path]
     }
 
     private func secretFile(_ shell: Shell) throws -> String {
@@ -127,7 +120,7 @@ import Testing
             case .stop: arguments = Shell.arguments("stop")
             case .rotate: arguments = Shell.arguments("rotate --encryption-key")
             case .createPool: arguments = createPool("more", on: "192.0.2.32", in: cluster)
-            case .loadImage: arguments = try loadImage(shell)
+            case .loadImage: arguments = try shell.loadArguments(for: "shop:1")
             case .loginRegistry:
                 arguments = ["login", "registry", "demo", "shop.example", "-u", "a", "--password-file", try secretFile(shell)]
                 delivered = "shop.example"
@@ -181,7 +174,7 @@ import Testing
             case .deletePool:
                 try await shell.require("set", "pools=[{name: nodes, count: 1}, {name: batch, count: 1}]")
                 arguments = ["delete", "pool", "demo", "batch"]
-            case .loadImage: arguments = try loadImage(shell)
+            case .loadImage: arguments = try shell.loadArguments(for: "shop:1")
             case .loginRegistry:
                 arguments = ["login", "registry", "demo", "shop.example", "-u", "a", "--password-file", try secretFile(shell)]
             case .loginBackups:
@@ -253,7 +246,7 @@ import Testing
             try await shell.require("set pools.nodes.count=0")
             #expect(await shell.run(Shell.arguments("update --drain-timeout 30s --skip-pod-wait --yes")).code == 77)
             let workers = shell.machines(.worker).map(\.name)
-            try await require(shell, try loadImage(shell) + ["--yes"])
+            try await require(shell, try shell.loadArguments(for: "shop:1") + ["--yes"])
             #expect(!workers.isEmpty && shell.machines(.worker).map(\.name) == workers)
             #expect(await shell.run("get", "spec", "demo").output.contains("shop:1"))
         }
@@ -286,10 +279,10 @@ import Testing
             try await shell.require("set controlPlane.count=3")
             await shell.runFailing(at: ": deliver", "update", "cluster", "demo", "--yes")
             shell.simulator.changes.clear()
-            let run = await shell.run(try loadImage(shell) + ["--yes"])
+            let run = await shell.run(try shell.loadArguments(for: "shop:1") + ["--yes"])
             #expect(run.code == 77 && run.messages.contains("slipway reconcile") && shell.simulator.changes.all.isEmpty, "\(run)")
             try await shell.require("reconcile --yes")
-            try await require(shell, try loadImage(shell) + ["--yes"])
+            try await require(shell, try shell.loadArguments(for: "shop:1") + ["--yes"])
         }
     }
 }
