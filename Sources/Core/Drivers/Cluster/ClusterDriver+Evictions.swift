@@ -79,7 +79,7 @@ extension ClusterDriver {
                         // The members of a StatefulSet leave in turn, and each gets the whole time.
                         heldSince[pod.application] = nil
                     }
-                    for pod in single { if let reason = kept[pod.uid] { drain.hold(pod, because: reason, now: now) } }
+                    for pod in single { if let reason = kept[pod.uid] { drain.prepare(pod, because: reason, now: now) } }
                     for (pod, obstacle) in held {
                         // If the other pods can't be evicted, their obstacle is the one to report.
                         if let other = answers.first(where: { $0.0.application == pod.application && ![.accepted, .gone].contains($0.1) }) {
@@ -116,7 +116,7 @@ extension ClusterDriver {
                 let (progress, now) = (drain.progress(snapshot.pods), context.run.now())
                 lines.report(progress)
                 // The guard explains the pods that it holds, and a terminating pod needs no explanation.
-                let unexplained = pods.filter { !$0.isEnding && singlePods?.kept[$0.uid] == nil }
+                let unexplained = pods.filter { !$0.isEnding && !drain.isMoving($0) }
                 if heldSince.isEmpty, unexplained.contains(where: { DrainVerdict($0, options: options) != .leave }) {
                     let wayOut = left == 0 ? "--drain-timeout gives a Job more time" : "with --force-drain, it then deletes the pod"
                     await wait.explain(

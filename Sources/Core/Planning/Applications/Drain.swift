@@ -55,6 +55,8 @@ public struct Drain: Sendable {
     /// The time of each eviction, by pod UID.
     private var evictedAt: [String: Date] = [:]
     private var blocked: [String: (until: Date, reason: String, isBroken: Bool)] = [:]
+    /// The UIDs of the pods in `blocked` that only wait for their replacement or their images.
+    private var prepared: Set<String> = []
     /// The UIDs of the pods that the drain has set out to evict.
     private var known: Set<String> = []
     /// The UIDs of the pods that the node had at first.
@@ -143,11 +145,22 @@ public struct Drain: Sendable {
     /// Records that the caller keeps a pod for now. It has its own timeout for that, so the drain's starts again, unless it is forced.
     public mutating func hold(_ pod: PodObservation, because reason: String, now: Date) {
         blocked[pod.uid] = (now.addingTimeInterval(1), reason, false)
+        prepared.remove(pod.uid)
         if options.isForced != true { deadline = now.addingTimeInterval(max(Double(options.timeout.value), Drain.pause)) }
     }
 
+    /// Holds a pod whose move is under way, which is no sign of trouble.
+    public mutating func prepare(_ pod: PodObservation, because reason: String, now: Date) {
+        hold(pod, because: reason, now: now)
+        prepared.insert(pod.uid)
+    }
+
+    /// Returns whether the drain has evicted the pod, or is preparing its move.
+    public func isMoving(_ pod: PodObservation) -> Bool { evictedAt[pod.uid] != nil || prepared.contains(pod.uid) }
+
     /// Records the result of an eviction.
     public mutating func answered(_ pod: PodObservation, _ answer: EvictionResult, now: Date) {
+        prepared.remove(pod.uid)
         switch answer {
         case .accepted, .gone:
             evictedAt[pod.uid] = now
@@ -166,8 +179,10 @@ public struct Drain: Sendable {
     public func progress(_ pods: [PodObservation]) -> String {
         let left = pods.filter { DrainVerdict($0, options: options) == .evict }.sorted { $0.title < $1.title }
         let count = "\(TerminalText.counted(left.count, "pod")) left to move"
-        if let held = left.first(where: { blocked[$0.uid] != nil }) {
-            return "\(count); \(held.title) is blocked: \(blocked[held.uid]?.reason ?? "")"
+        let held = left.filter { blocked[$0.uid] != nil }
+        if let pod = held.first(where: { !prepared.contains($0.uid) }) ?? held.first {
+            let status = prepared.contains(pod.uid) ? "keeps running" : "is blocked"
+            return "\(count); \(pod.title) \(status): \(blocked[pod.uid]?.reason ?? "")"
         }
         guard let first = left.first else {
             return pods.first(where: \.belongsToJob).map { "waiting for the Job's pod \($0.title) to finish, because of its emptyDir" }
