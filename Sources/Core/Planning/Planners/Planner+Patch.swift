@@ -99,7 +99,9 @@ private struct Patch {
         // The plan for an interrupted machine's pool may be refused while that machine is down.
         let update = interrupted.isEmpty ? try Planner.converge(input, intent: .update) : try? Planner.converge(input, intent: .update)
         for step in update?.steps ?? [] where repairs.contains(step.action.name) && input.state.machines[step.machineName] != nil {
-            found[step.machineName] = .differs
+            // An update may leave the successor of an unfinished roll to the next one.
+            let predecessor = input.state.machines[step.machineName]?.replaces.flatMap { input.state.machines[$0] }
+            found[step.machineName] = step.action.name == .deleteMachine && predecessor != nil ? .rolling : .differs
         }
         for machine in input.state.machines.values {
             let node = input.seen.nodes[machine.name]
