@@ -38,19 +38,39 @@ import Testing
         }
     }
 
-    @Test func previewNamesAMachineThatIsAddedOnlyToBeReplaced() async throws {
+    @Test func workerThatAnUpgradeAddsGetsTheNewReleaseAtOnce() async throws {
         try await MatrixCluster(provider: .local, controlPlaneCount: 1).withCopy { shell in
             let stored = await shell.run("get", "spec", "demo").output
             let upgraded = stored.replacing("\(MatrixCluster.releases[0])", with: "\(MatrixCluster.releases[1])")
-            let warning = "demo-nodes-a-4 will first be added with the running release"
-            for (count, isWarned) in [(3, false), (4, true)] {
-                let file = try shell.write(upgraded.replacing("count: 3", with: "count: \(count)"), to: "cluster.yaml")
-                let preview = await shell.run("apply", "-f", file, "-o", "json")
-                #expect(preview.code == 0 && preview.output.contains(warning) == isWarned, "\(preview)")
-            }
-            await shell.expectSuccess("apply", "-f", "\(shell.folder)/cluster.yaml", "--yes")
+            let file = try shell.write(upgraded.replacing("count: 3", with: "count: 4"), to: "cluster.yaml")
+            #expect(await shell.run("apply", "-f", file).output.contains("4 machines in pool nodes"))
+            await shell.expectSuccess("apply", "-f", file, "--yes")
             let workers = shell.simulator.with { $0.machines.keys.filter { $0.contains("nodes") }.sorted() }
-            #expect(workers == (5...8).map { "demo-nodes-a-\($0)" })
+            #expect(workers == (4...7).map { "demo-nodes-a-\($0)" })
+        }
+    }
+
+    /// One plan has the pods that the cluster loses, before the table and again in its summary.
+    @Test func lossesStandOutAndTheSummaryRepeatsThem() async throws {
+        let cluster = MatrixCluster(provider: .local, controlPlaneCount: 1)
+        try await cluster.withCopy { shell in
+            shell.simulator.network(try shell.uid) { network in
+                network.deploy(Simulator.Workload("blog", replicas: 1), on: ["demo-nodes-a-1"])
+                network.deploy("cache", replicas: 2, usesEmptyDir: true)
+            }
+            let preview = await shell.run("apply", "-f", try shell.write(cluster.spec(.size), to: "cluster.yaml"))
+            try Golden.expect(shell.stable(preview.output), equals: "plans/losses.txt")
+        }
+    }
+
+    @Test func stoppedClusterGetsOnePlanAndOneResult() async throws {
+        let cluster = MatrixCluster(provider: .local, controlPlaneCount: 1)
+        try await cluster.withCopy { shell in
+            try await shell.require("stop --yes")
+            let run = await shell.run("apply", "-f", try shell.write(cluster.spec(.fewer), to: "cluster.yaml"), "--yes")
+            let lines = shell.stable(run.messages).split(separator: "\n", omittingEmptySubsequences: false)
+            let withoutProgress = lines.filter { $0.prefixMatch(of: /\d\d:\d\d/) == nil }
+            try Golden.expect(withoutProgress.joined(separator: "\n"), equals: "plans/stopped-and-smaller.txt")
         }
     }
 

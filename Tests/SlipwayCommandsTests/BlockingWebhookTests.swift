@@ -38,7 +38,7 @@ import Testing
             shell.simulator.changes.clear()
             let run = await shell.run(Shell.arguments("\(command) --yes"))
             let text = (run.output + run.messages).replacing(/\s+/, with: " ")
-            #expect(text.contains(command == "update" ? "policy.example.com fails closed" : "is set aside until they run"), "\(text)")
+            #expect(text.contains(command == "update" ? "policy.example.com fails closed" : "was set aside, and is back"), "\(text)")
             #expect(shell.simulator.changes.all.contains { $0.contains("patch \(Self.key)") })
             #expect(run.code == 1 && text.contains("policy.example.com still doesn't answer") && isUnchanged(in: shell), "\(text)")
         }

@@ -292,7 +292,7 @@ import Testing
         let page = Page(width: 80, color: false)
         for text in [PlanText(plan: plan, page: page).text, PlanOutline(plan: plan, page: page).text] {
             let expected = """
-                  -  the add-on shop (not in the spec)
+                  -  the manifests of shop (not in the spec)
                   -! with its data: Cluster shop/orders
                   -  Deployment shop/web, Service shop/web
                 """
@@ -306,7 +306,7 @@ import Testing
             let outline = await shell.run("update", "cluster", "demo").output
             expectTotalsMatchOutline(outline)
             let full = await shell.run("update", "cluster", "demo", "-v").output
-            #expect(full.contains("admit node demo-nodes-a-1"), "\(full)")
+            #expect(full.contains("update node demo-nodes-a-1"), "\(full)")
             #expect(!outline.contains("to create") && !full.contains("to create"), "\(outline)\(full)")
         }
     }

@@ -45,13 +45,13 @@ import Testing
         }
     }
 
-    @Test func phasesReadAsOneCommand() async throws {
+    @Test func repairAndRollReadAsOnePlan() async throws {
         try await Shell.withCluster { shell in
             let spec = try await resizedSpec(shell)
             shell.simulator.machine("demo-nodes-a-1") { $0.record.status = .stopped }
             let run = await shell.run("reconcile", "cluster", "-f", spec, "--yes")
             let text = run.messages.replacing(/\s+/, with: " ")
-            #expect(run.code == 0 && text.contains("Plan to repair") && text.contains("Plan for a rolling update"), "\(run)")
+            #expect(run.code == 0 && !text.contains("Plan to") && text.contains("Plan for a rolling update"), "\(run)")
             #expect(text.components(separatedBy: "finished:").count == 2, "\(run)")
             #expect(!text.contains("slipway rolling-update"), "\(run)")
         }

@@ -18,7 +18,7 @@ import Testing
             let roll = await shell.run(Shell.arguments("rolling-update")).output.replacing(/\s+/, with: " ")
             #expect(roll.contains("1 of 1 machines replaced, and 1 more removed;"), "\(roll)")
             #expect(roll.contains(/demo-nodes-a-[12] +demo-nodes-a-3 +-\s+demo-nodes-a-[12] +\(none\)/), "\(roll)")
-            #expect(roll.contains("and 1 more drain; drains alone may take up to 30m"), "\(roll)")
+            #expect(roll.contains("and 1 more drain, which may last up to 30m"), "\(roll)")
         }
     }
 

@@ -94,8 +94,8 @@ import Testing
 
     @Test func yieldingPassDoesNotMentionCtrlC() {
         let event = RunEvent(time: Date(timeIntervalSince1970: 0), elapsed: 0, kind: .interrupted, message: "leaving out 4")
-        let line = EventLines.text(event, page: Page(width: 80, color: false, height: nil), mentionsCtrlC: false)
-        #expect(line == "00:00.0  stop    interrupted: leaving out 4")
+        let line = EventLines.text(event, page: Page(width: 80, color: false, height: nil))
+        #expect(line == "00:00.0  stop    leaving out 4")
     }
 
     @Test func portInUseIsAnError() async throws {

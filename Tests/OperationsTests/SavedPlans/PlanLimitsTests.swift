@@ -54,15 +54,18 @@ import Testing
         #expect(harness.simulator.changes.all.isEmpty)
     }
 
-    /// The update creates the added worker with the old release, so the roll has to replace a machine that the limits can't name.
+    /// The stage that starts the cluster creates the added worker with the old release, so the roll has to replace a machine that the
+    /// limits can't name.
     @Test func resumedUpgradeReplacesTheMachinesThatItCreated() async throws {
         try await Self.created.copy { harness in
+            _ = try await StopCluster(harness.context)("demo", yes: true) { _ in }
             let spec = Self.spec { spec in
                 spec.kubernetesVersion = Self.new
                 spec.pools[0].count = 2
             }
             let file = try await plan(spec, on: harness)
-            #expect(file.plan.limits == PlanLimits(deletes: [Harness.controlPlaneNode, Harness.worker, Self.other]))
+            #expect(file.plan.limits?.deletes == [Harness.controlPlaneNode, Harness.worker, Self.other])
+            #expect(file.plan.limits?.creates == ["control-plane": 1, "nodes": 3, "other": 1])
             await apply(file, on: harness, until: "createMachine demo-control-plane")
             #expect(try await harness.state().machines["demo-nodes-a-2"]?.version == Self.old)
             try await apply(file, on: harness)
@@ -110,10 +113,11 @@ import Testing
     @Test func resumedPlanStaysWithinItsLimitsAndItsSpec() async throws {
         try await Self.created.copy { harness in
             let file = try await plan(Self.resized, on: harness)
-            #expect(file.plan.limits == PlanLimits(deletes: [Harness.worker]))
+            #expect(file.plan.limits?.deletes == [Harness.worker] && file.plan.limits?.creates == ["nodes": 1])
             await apply(file, on: harness, until: "createMachine")
             harness.simulator.machine(Self.other) { $0.record.instanceType = "local.medium" }
-            try await expectRefusal(of: file, on: harness, saying: "more than the plan allows: delete \(Self.other)")
+            try await expectRefusal(
+                of: file, on: harness, saying: "more than the plan allows: create 1 more machine in pool other, delete \(Self.other)")
             harness.simulator.machine(Self.other) { $0.record.instanceType = "local.small" }
 
             // An operator has taken the change back.
@@ -131,6 +135,23 @@ import Testing
         }
     }
 
+    /// Version 2 has no limit on new machines, and its planner may have chosen another surplus machine than today's.
+    @Test func planOfVersion2AppliesAndResumesWithinItsOwnLimits() async throws {
+        try await Self.created.copy { harness in
+            try await harness.update(Self.spec { $0.pools[0].count = 2 })
+            var old = try await plan(Self.spec { $0.pools[1].count = 3 }, on: harness)
+            #expect(old.plan.limits?.deletes == ["demo-nodes-a-2"])
+            old.formatVersion = 2
+            old.plan.limits = PlanLimits(deletes: [Harness.worker])
+            old.limitsDigest = try PlanFile.digest(old.plan.limits)
+            let file = try PlanFile.decode(try old.encoded(), from: "demo.plan")
+            await apply(file, on: harness, until: "createMachine demo-other-a-3")
+            try await apply(file, on: harness)
+            let workers = try await harness.state().machines.values.filter { $0.role == .worker }.map(\.name).sorted()
+            #expect(workers == ["demo-nodes-a-2", Self.other, "demo-other-a-2", "demo-other-a-3"])
+        }
+    }
+
     /// An earlier release, such as a keeper that hasn't been updated, refuses a progress without `isFinished`.
     @Test func progressKeepsItsStoredForm() throws {
         let stored = #"{"planProgress":{"created":["a"],"digest":"d","isFinished":true}}"#
@@ -144,7 +165,7 @@ import Testing
         try await Self.created.copy { harness in
             #expect(try await ApplyPlan(harness.context).plan("demo", spec: Self.resized).formatVersion == 1)
             var file = try await plan(Self.resized, on: harness)
-            #expect(file.formatVersion == 2)
+            #expect(file.formatVersion == 3)
             var foreign = file
             (foreign.lineage, foreign.store) = ("other", "s3://other/slipway")
             let refused = try await expectError(.refused) { [foreign] in try await apply(foreign, on: harness) }

@@ -26,8 +26,17 @@ import Testing
         #expect(try json(JSONEncoder().encode(notes)) == body)
     }
 
-    @Test(arguments: ["plan-1.json", "plan-2.json"]) func frozenPlanOpensWhole(_ name: String) throws {
+    @Test(arguments: ["plan-1.json", "plan-2.json", "plan-3.json"]) func frozenPlanOpensWhole(_ name: String) throws {
         #expect(try json(PlanFile.decode(sample(name), from: name).encoded()) == json(sample(name)))
+    }
+
+    /// A state names the plan that has begun by its digest, so another one would keep that plan from being resumed.
+    @Test(arguments: [
+        ("plan-1.json", "5ae31de81d8cb4ab5c89dca5e2bfb992320f25aa38ea4a9719dfb3287afc013d"),
+        ("plan-3.json", "fe34e79ca2df1fa28622fc513451a0e7a70a202ba07ba1abc7846c53617843cb"),
+    ])
+    func frozenPlanKeepsItsDigest(_ name: String, _ digest: String) throws {
+        #expect(try PlanFile.decode(sample(name), from: name).digest == digest)
     }
 
     @Test func frozenPlanKeepsTheDigestThatItsNotesHave() throws {

@@ -40,7 +40,7 @@ import Testing
 
             #expect(try await shell.transcript(["update", "cluster"] + base + ["-f", "-"], code: 65).contains("it is empty"))
             let plan = try await shell.transcript(["update", "cluster"] + base)
-            #expect(plan.contains("~ update the add-on shop ~") && plan.contains("its values or objects change"), "\(plan)")
+            #expect(plan.contains("~ update the manifests of shop ~") && plan.contains("its values or objects change"), "\(plan)")
         }
     }
 

@@ -113,7 +113,7 @@ import Testing
             try await subject.own.run("set cluster demo controlPlane.zones=[nbg1] controlPlane.instanceType=cpx42")
             let refusal = try await subject.own.run("rolling-update cluster demo", expecting: 77)
             #expect(refusal.contains("zones: fsn1 -> nbg1 cannot be changed in place"), "\(refusal)")
-            let preview = try await subject.own.run("reconcile cluster demo")
+            let preview = try await subject.own.run("reconcile cluster demo", expecting: 77)
             #expect(preview.contains("update.strategy: replace"), "\(preview)")
         }
     }

@@ -85,7 +85,7 @@ import Testing
                 let printed = await expect(0, command, shell)
                 #expect((1...5).allSatisfy { printed.contains("demo-nodes-a-\($0)") }, "\(printed)")
             }
-            await expect(0, "restore", shell, says: "drain, delete: demo-nodes-a-1")
+            await expect(0, "restore", shell, says: "-! 5 machines in pool nodes")
         }
     }
 
@@ -231,9 +231,8 @@ import Testing
 
     @Test func rotationPreviewIncludesItsRoll() async throws {
         try await with { shell in
-            let printed = await expect(
-                0, "rotate --authorities", shell, says: "drain, delete: demo-nodes-a-1, demo-nodes-a-2, demo-nodes-a-3")
-            #expect(printed.contains("Afterwards, the same command continues:"))
+            let printed = await expect(0, "rotate --authorities", shell, says: "-! demo-nodes-a-1, demo-nodes-a-2, demo-nodes-a-3")
+            #expect(printed.contains("+ demo-nodes-a-4, demo-nodes-a-5, demo-nodes-a-6"), "\(printed)")
         }
     }
 

@@ -49,11 +49,9 @@ struct RestoreClusterCommand: AsyncParsableCommand {
         let preview = Preview(console: Console.current, options: run)
         let (_, spec) = try await SpecFile.target(name: name, file: file, console: Console.current)
         try await CommandContext.with(store, run: run) { context in
-            for result in try await RestoreCluster(context)(
-                name, from: from, spec: spec, backup: backup, yes: run.yes, preview: { preview.show($0) })
-            {
-                try preview.finish(result)
-            }
+            let results = try await RestoreCluster(context)(
+                name, from: from, spec: spec, backup: backup, yes: run.yes, preview: preview.show)
+            try preview.finish(stages: results)
             guard run.yes else { return }
             try await KubeconfigFile.current.exportCreated(
                 name, ttl: AdminCertificate.defaultLifetime, context: context, console: Console.current)

@@ -74,9 +74,12 @@ struct GetCluster: AsyncParsableCommand {
 
     static func row(_ cluster: Inspect.ClusterSummary) -> [String] {
         guard let provider = cluster.provider else { return [cluster.name, "-", "-", "-", "-", cluster.phase, "-"] }
+        var phase = cluster.phase
+        if cluster.isStopped == true { phase = "stopped" }
+        if cluster.isUnfinished == true { phase = "unfinished" }
         return [
             cluster.name, provider.rawValue, cluster.versionText, "\(cluster.controlPlane)", "\(cluster.workers)",
-            cluster.isStopped == true ? "stopped" : cluster.phase, cluster.api ?? "-",
+            phase, cluster.api ?? "-",
         ]
     }
 

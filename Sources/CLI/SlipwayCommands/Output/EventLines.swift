@@ -7,8 +7,6 @@ struct EventLines: Sendable {
     let console: Console
     let json: Bool
     var level = LogLevel.info
-    /// Whether interrupt messages mention Ctrl-C. False for a keeper, whose runs are also interrupted by commands and pauses.
-    var mentionsCtrlC = true
     /// The source of the times in text lines, or nil to show each event's own.
     var clock: ProgressClock?
 
@@ -19,7 +17,7 @@ struct EventLines: Sendable {
         // One failure skips dozens of steps, and the run's summary counts them.
         if event.kind == .stepSkipped, event.duration == nil, level != .debug { return }
         func write(at seconds: Double) {
-            let line = EventLines.text(event, at: seconds, page: console.messages, reasons: level == .debug, mentionsCtrlC: mentionsCtrlC)
+            let line = EventLines.text(event, at: seconds, page: console.messages, reasons: level == .debug)
             if let line { console.quote(line) }
         }
         if let clock { clock.stamp(write) } else { write(at: event.elapsed) }
@@ -29,8 +27,7 @@ struct EventLines: Sendable {
     /// - Parameters:
     ///   - seconds: The time to show instead of the event's own.
     ///   - reasons: Whether a step's start line includes the reason for the step.
-    static func text(_ event: RunEvent, at seconds: Double? = nil, page: Page, reasons: Bool = false, mentionsCtrlC: Bool = true) -> String?
-    {
+    static func text(_ event: RunEvent, at seconds: Double? = nil, page: Page, reasons: Bool = false) -> String? {
         let what = [event.action?.rawValue, event.address?.description].compactMap { $0 }.joined(separator: " ")
         let message = event.message.replacing("\n", with: " ")
         func line(_ label: String, _ style: Page.Style, _ text: String) -> String {
@@ -57,10 +54,11 @@ struct EventLines: Sendable {
             return line("ok", .green, "\(what) (\(note))\(count)\(left)")
         case .stepFailed where event.isOfStalePlan == true: return line("stale", .yellow, "\(what) needs a new plan: \(message)")
         case .stepFailed: return line("failed", .red, "\(what): \(message)")
+        // Only a step that had begun has a duration.
+        case .stepSkipped where event.duration != nil: return line("stop", .yellow, "\(what): \(message); the next run resumes it")
         case .stepSkipped: return line("skip", .yellow, "\(what): \(message)")
-        case .interrupted:
-            let advice = mentionsCtrlC ? "; press Ctrl-C again to exit immediately" : ""
-            return line("stop", .yellow, "interrupted: \(message)\(advice)")
+        // Whatever interrupted the run has already said so.
+        case .interrupted: return line("stop", .yellow, message)
         // A message from before or after the run has no elapsed time.
         case .message: return event.elapsed == 0 ? message : line("", .dim, message)
         }

@@ -98,9 +98,19 @@ extension LiveView {
         return trimmingEnd("    " + page.styled(mark, style) + " " + padded + text + tail)
     }
 
+    private static func phrase(for action: Action.Name) -> String {
+        switch action {
+        case .markEtcd: "record that etcd exists"
+        case .waitForAPI: "wait for the API"
+        case .keepRecoveryKit: "store the recovery bundle"
+        case .spreadDNS: "spread the DNS pods"
+        default: action.rawValue.replacing("-", with: " ")
+        }
+    }
+
     private func words(_ branch: Branch) -> String {
         guard let current = branch.current else { return "" }
-        let what = current.step.action.name.rawValue.replacing("-", with: " ")
+        let what = Self.phrase(for: current.step.action.name)
         let message = current.message.replacing("\n", with: " ")
         switch branch.stage {
         case .failed: return "\(what) failed: \(message)"
@@ -108,8 +118,8 @@ extension LiveView {
         case .running:
             let retries = current.retries > 0 ? " (\(counted(current.retries, "retry", "retries")))" : ""
             return what + retries + (message.isEmpty ? "" : ": \(message)")
-        case .waiting: return branch.finished == 0 ? "waiting" : "\(branch.finished)/\(branch.steps.count), waiting for: \(what)"
-        case .skipped: return "\(what) skipped"
+        case .waiting: return branch.finished == 0 ? "waiting" : "\(branch.finished)/\(branch.steps.count), next: \(what)"
+        case .skipped: return "\(what) \(current.wasInterrupted ? "interrupted" : "skipped")"
         case .done: return branch.isRemoved ? "removed" : branch.isCreated ? "created" : "done"
         }
     }

@@ -15,6 +15,8 @@ struct LiveView: Sendable {
         var began = 0.0
         var ended = 0.0
         var retries = 0
+        /// Whether the step had begun when it was left out.
+        var wasInterrupted = false
         /// The step's latest message.
         var message = ""
     }
@@ -122,7 +124,9 @@ struct LiveView: Sendable {
             step.stage = event.isOfStalePlan == true ? .skipped : .failed
             step.ended = event.elapsed
             step.message = event.message
-        case .stepSkipped: step.stage = .skipped
+        case .stepSkipped:
+            step.stage = .skipped
+            step.wasInterrupted = event.duration != nil
         case .runStarted, .runFinished, .interrupted, .message: return
         }
         groups[place.group].branches[place.branch].steps[place.step] = step

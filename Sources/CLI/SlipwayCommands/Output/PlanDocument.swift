@@ -10,6 +10,7 @@ struct PlanDocument: Encodable {
     let specChanges: [SpecChange]?
     /// Replaces the action in the title of an update.
     var action: String?
+    var showsLimits = true
 
     private enum Keys: CodingKey { case store, specChanges }
 
@@ -22,24 +23,31 @@ struct PlanDocument: Encodable {
 
     func text(as format: OutputFormat, isVerbose: Bool, page: Page) throws -> String {
         try Render.text("Plan", self, as: format) {
-            let hasWork = !plan.isEmpty || plan.forecast != nil
+            guard plan.stage == nil else { return PlanOutline(plan: plan, page: page).continuation }
+            let hasWork = !plan.isEmpty || plan.forecast?.steps != nil
             return steps(isVerbose: isVerbose, page: page) + (hasWork ? store.map { "Store: \($0)\n" } ?? "" : "")
         }
     }
 
+    /// Returns the steps of all stages as one plan.
     func steps(isVerbose: Bool, page: Page) -> String {
-        isVerbose
-            ? PlanText(plan: plan, page: page, updateAction: action).text : PlanOutline(plan: plan, page: page, updateAction: action).text
+        var whole = plan
+        whole.steps += plan.forecast?.steps ?? []
+        guard isVerbose else { return PlanOutline(plan: whole, page: page, updateAction: action, showsLimits: showsLimits).text }
+        return PlanText(plan: whole, page: page, updateAction: action, showsLimits: showsLimits).text
     }
 }
 
 extension PlanDocument {
     /// Describes a plan of the running command.
-    init(_ plan: Plan, action: String? = nil) {
+    init(_ plan: Plan, action: String? = nil, showsLimits: Bool = true) {
         let environment = CommandEnvironment.current
         let invocation = environment.console.invocation
+        var completed = plan.completed(by: invocation)
+        let losses = zip(plan.warnings, completed.warnings).filter { plan.lossWarnings?.contains($0.0.text) == true }
+        completed.lossWarnings = Set(losses.map(\.1.text))
         self.init(
-            plan: plan.completed(by: invocation), store: try? UserPaths.current.store(invocation.state).url,
-            specChanges: environment.pendingChanges.all, action: action)
+            plan: completed, store: try? UserPaths.current.store(invocation.state).url, specChanges: environment.pendingChanges.all,
+            action: action, showsLimits: showsLimits)
     }
 }

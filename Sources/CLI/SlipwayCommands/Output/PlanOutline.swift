@@ -8,57 +8,76 @@ struct PlanOutline {
     let plan: Plan
     let page: Page
     var updateAction: String?
+    var showsLimits = true
 
     /// The outline in plan order: shared prerequisites, then machines, then cluster-level steps.
     var text: String {
-        let whole = PlanText(plan: plan, page: page, updateAction: updateAction)
         guard !plan.isEmpty else { return whole.text }
-        var machines: [String: [Step]] = [:]
-        var order: [String] = []
-        var before: [Step] = []
-        var after: [Step] = []
-        for step in plan.steps {
-            if let machine = names.machine(of: step) {
-                if machines[machine] == nil { order.append(machine) }
-                machines[machine, default: []].append(step)
-            } else if [.access, .network].contains(PlanSection(of: step)) {
-                before.append(step)
-            } else {
-                after.append(step)
-            }
-        }
-        var groups: [(change: MachineChange, machines: [String])] = []
-        for machine in order {
-            let change = MachineChange(machines[machine] ?? [], machine: machine, in: plan)
-            if let known = groups.firstIndex(where: { $0.change == change && names.pool(of: $0.machines[0]) == names.pool(of: machine) }) {
-                groups[known].machines.append(machine)
-            } else {
-                groups.append((change, [machine]))
-            }
-        }
-        var entries = before.map(entry)
-        // If the cluster stays up, users need to see exactly which machines are disrupted.
-        let disrupted = plan.takesClusterDown ? [] : Set(plan.disruptions.map(\.machine))
-        entries += groups.map { group -> PlanEntry in
-            var text = group.change.text(for: names.label(group.machines), count: group.machines.count)
-            if group.machines.count > 3, group.machines.contains(where: disrupted.contains) {
-                text += ": " + names.list(group.machines)
-            }
-            return PlanEntry(verb: group.change.verb, isIrreversible: group.change.isIrreversible, text: text, count: group.machines.count)
-        }
-        entries += after.filter(isWorthShowing).flatMap { [entry($0)] + whole.objects($0) }
-        if entries.isEmpty { entries = after.map(entry) }
+        let entries = entries
         var lines: [String] = [page.styled(whole.title, .bold), ""]
-        lines += entries.map(whole.line(for:))
+        lines += entries.map(whole.line(for:)) + whole.unknowns
         lines.append("")
+        lines += whole.losses(naming: 5)
         lines += whole.resize(isBrief: true)
-        lines += (plan.notes ?? []).map { wrap(cut(names.shortened($0.text)), width: page.textWidth) }
-        lines += whole.warnings(plan.warnings.map { names.shortened($0.text) } + whole.outages(naming: 5))
+        lines += whole.notes((plan.notes ?? []).map { cut(names.shortened($0.text)) })
+        lines += whole.warnings(whole.otherWarnings.map(names.shortened))
         // The totals count the lines above. Counting steps would include some that those lines don't show.
         let steps = plan.steps.count == 1 ? "the step" : "all \(plan.steps.count) steps"
         lines.append(wrap("\(PlanEntry.totals(of: entries)); -v shows \(steps)", width: page.textWidth))
-        lines += whole.forecast
+        lines += whole.lossSummary + whole.limits
         return lines.joined(separator: "\n") + "\n"
+    }
+
+    /// The lines for a later stage. The plan of its command has been shown, so only what that may not have known is news.
+    var continuation: String {
+        let objects = entries(of: plan.steps.filter { $0.needsAPIToPlan && !$0.isBookkeeping && plan.addonsAreUnknown != true })
+        var lines = ["Continuing with the next stage of the plan"]
+        lines += objects.map(whole.line(for:)) + whole.losses(naming: 5).dropLast()
+        lines += whole.warnings(whole.otherWarnings.map(names.shortened))
+        return lines.joined(separator: "\n") + "\n"
+    }
+
+    private var whole: PlanText { PlanText(plan: plan, page: page, updateAction: updateAction, showsLimits: showsLimits) }
+
+    /// Bookkeeping is listed only if the plan has nothing else.
+    private var entries: [PlanEntry] {
+        let known = plan.steps.filter { plan.addonsAreUnknown != true || !$0.needsAPIToPlan }
+        let main = known.filter { !$0.isBookkeeping }
+        let hasMore = main.contains { $0.action.name != .connect }
+        return entries(of: hasMore ? main : known.isEmpty ? plan.steps : known)
+    }
+
+    private func entries(of steps: [Step]) -> [PlanEntry] {
+        let others = steps.filter { names.machine(of: $0) == nil }
+        func isPrerequisite(_ step: Step) -> Bool { [.access, .network].contains(PlanSection(of: step)) }
+        return others.filter(isPrerequisite).map(entry) + machineEntries(of: steps)
+            + others.filter { !isPrerequisite($0) }.flatMap { [entry($0)] + whole.objects($0) }
+    }
+
+    private func machineEntries(of steps: [Step]) -> [PlanEntry] {
+        let byMachine = Dictionary(grouping: steps, by: names.machine)
+        var groups: [(change: MachineChange, machines: [String])] = []
+        for machine in steps.compactMap(names.machine).uniqued() {
+            for change in MachineChange.all(byMachine[machine] ?? [], machine: machine, in: plan) {
+                let pool = names.pool(of: machine)
+                if let known = groups.firstIndex(where: { $0.change == change && names.pool(of: $0.machines[0]) == pool }) {
+                    groups[known].machines.append(machine)
+                } else {
+                    groups.append((change, [machine]))
+                }
+            }
+        }
+        // Unless that is all of them, users need to see exactly which machines are disrupted.
+        let disrupted = [.stop, .delete].contains(plan.intent) ? [] : Set(plan.disruptions.map(\.machine))
+        return groups.map { change, machines in
+            let choice = change.verb == .remove ? plan.limits?.choices?.first { Set($0.among).isSuperset(of: machines) } : nil
+            let label = choice.map { "\(machines.count) of \(names.label($0.among))" } ?? names.label(machines)
+            var text = change.text(for: label, count: machines.count)
+            if choice == nil, change.verb != .make, machines.count > 3, machines.contains(where: disrupted.contains) {
+                text += ": " + names.list(machines)
+            }
+            return PlanEntry(verb: change.verb, isIrreversible: change.isIrreversible, text: text, count: machines.count)
+        }
     }
 
     private var names: MachineNames { MachineNames(cluster: plan.cluster.name) }
@@ -66,14 +85,6 @@ struct PlanOutline {
     private func entry(_ step: Step) -> PlanEntry {
         let text = names.shortened(StepText.text(step, in: plan)) + (StepText.note(step) ?? "")
         return PlanEntry(verb: PlanVerb(of: step), isIrreversible: step.action.isIrreversible, text: text)
-    }
-
-    /// Returns false for routine steps, which the outline omits.
-    private func isWorthShowing(_ step: Step) -> Bool {
-        switch step.action.name {
-        case .markEtcd, .waitForAPI: false
-        default: true
-        }
     }
 
     /// Truncates a long list after the last item that fits. Summaries, whose parts are separated by semicolons, aren't truncated.
@@ -90,6 +101,11 @@ struct PlanOutline {
         let hidden = items.count - kept.count
         return hidden == 0 ? note : kept.joined(separator: ", ") + " and \(hidden + counted) more"
     }
+}
+
+extension Step {
+    /// Whether the step only keeps Slipway's own records and defaults in order.
+    fileprivate var isBookkeeping: Bool { [.markEtcd, .waitForAPI, .keepRecoveryKit, .spreadDNS, .applyManifests].contains(action.name) }
 }
 
 /// A plan's change to one machine. It omits the machine's name, so machines with the same change compare equal.
@@ -112,7 +128,17 @@ private struct MachineChange: Equatable {
         return agreed.replacing(Self.place, with: label)
     }
 
-    init(_ steps: [Step], machine: String, in plan: Plan) {
+    /// Returns two changes for a machine that one stage creates or starts, and a later one deletes.
+    static func all(_ steps: [Step], machine: String, in plan: Plan) -> [MachineChange] {
+        let bringingUp: [Action.Name] = [.createMachine, .startMachine]
+        let isInterim = steps.contains { bringingUp.contains($0.action.name) } && steps.contains { $0.action.name == .deleteMachine }
+        guard isInterim else { return [MachineChange(steps, machine: machine, in: plan)] }
+        let first = steps.filter { bringingUp.contains($0.action.name) || $0.action.name == .installBinaries }
+        let rest = steps.filter { !bringingUp.contains($0.action.name) }
+        return [first, rest].map { MachineChange($0, machine: machine, in: plan) }
+    }
+
+    private init(_ steps: [Step], machine: String, in plan: Plan) {
         isIrreversible = steps.contains { $0.action.isIrreversible }
         let actions = Set(steps.map(\.action.name))
         let drains = actions.contains(.drainNode) ? " after its pods have moved" : ""

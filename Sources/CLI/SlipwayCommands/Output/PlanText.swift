@@ -7,12 +7,11 @@ struct PlanText {
     let page: Page
     /// The title of an update that serves another purpose.
     var updateAction: String?
+    /// Whether the limits are listed. They matter to the reviewer of a saved plan, and otherwise only repeat the steps.
+    var showsLimits = true
 
     var text: String {
-        guard !plan.isEmpty else {
-            return plan.forecast == nil
-                ? nothing : (warnings(plan.warnings.map(\.text) + outages()) + forecast).joined(separator: "\n") + "\n"
-        }
+        guard !plan.isEmpty else { return nothing }
         var lines = [page.styled(title, .bold), ""]
         for section in PlanSection.allCases {
             let steps = plan.steps.filter { PlanSection(of: $0) == section }
@@ -21,28 +20,24 @@ struct PlanText {
             lines += section == .software ? software(steps) : steps.flatMap { [line($0)] + objects($0).map(line(for:)) }
             lines.append("")
         }
+        if !unknowns.isEmpty { lines += unknowns + [""] }
+        lines += losses()
         lines += resize(isBrief: false)
-        lines += (plan.notes ?? []).map { wrap($0.text, width: page.textWidth) }
-        lines += warnings(plan.warnings.map(\.text) + outages())
+        lines += notes((plan.notes ?? []).map(\.text))
+        lines += warnings(otherWarnings)
         lines.append(summary)
-        lines += forecast
+        lines += lossSummary + limits
         return lines.joined(separator: "\n") + "\n"
     }
 
-    /// The lines that describe what the command does after this plan.
-    var forecast: [String] {
-        guard let forecast = plan.forecast else { return limits }
-        let verbs: [Action.Name: String] = [.drainNode: "drain", .stopMachine: "stop", .deleteMachine: "delete"]
-        var lines = ["", page.styled("Afterwards, the same command continues:", .bold)]
-        let groups = Dictionary(grouping: forecast.disruptions) { $0.actions.compactMap { verbs[$0] }.joined(separator: ", ") }
-        for (actions, group) in groups.sorted(by: { $0.key < $1.key }) {
-            let deletes = group.contains { $0.actions.contains(.deleteMachine) }
-            lines.append(
-                entry(deletes ? .remove : .change, isIrreversible: deletes, "\(actions): \(group.map(\.machine).joined(separator: ", "))"))
-        }
-        return lines + forecast.unknown.map { "  ?  " + wrap("can't be planned yet: \($0)", width: page.textWidth, indent: 7, start: 5) }
-            + limits
+    /// The lines for the work that can't be planned yet.
+    var unknowns: [String] {
+        var texts = (plan.forecast?.unknown ?? []).map { "not known yet: \($0)" }
+        if plan.addonsAreUnknown == true { texts.append("add-ons and manifests are compared with the spec once the API is back") }
+        return texts.map { "  ?  " + wrap($0, width: page.textWidth, indent: 7, start: 5) }
     }
+
+    func notes(_ texts: [String]) -> [String] { texts.map { "note: " + wrap($0, width: page.textWidth, indent: 6, start: 6) } }
 
     func warnings(_ texts: [String]) -> [String] {
         texts.map {

@@ -1,3 +1,4 @@
+import Addons
 import Bootstrap
 import ClusterModel
 import Planning
@@ -62,18 +63,18 @@ enum StepText {
         case .etcd(.formEtcd(_, let members)): return "form etcd on \(members.joined(separator: ", "))"
         case .cluster(.waitForAPI): return "wait until the API responds"
         case .cluster(.applyManifests): return "apply the cluster's own roles and bindings"
-        case .cluster(.applyAddon(_, _, true?)): return "reset the add-on \(name)"
+        case .cluster(.applyAddon(_, _, true?)): return "reset \(addon(name))"
         case .cluster(.applyAddon) where name == "images": return "copy the loaded images to the machines"
-        case .cluster(.applyAddon): return "\(step.reason.old == nil ? "install" : "update") the add-on \(name)"
+        case .cluster(.applyAddon): return "\(step.reason.old == nil ? "install" : "update") \(addon(name))"
         case .cluster(.removeAddon) where step.deletes == nil && !plan.targets(of: .applyRelease).isEmpty:
-            return "the record of the add-on \(name), without any object"
-        case .cluster(.removeAddon): return "the add-on \(name)"
+            return "the record of \(addon(name)), without any object"
+        case .cluster(.removeAddon): return addon(name)
         case .cluster(.deleteKeptObjects): return "the objects that were kept from \(name)"
         case .cluster(.applyRelease(_, _, let change)): return "\(change.rawValue) the Helm release \(name), chart \(step.reason.new ?? "")"
         case .cluster(.uninstallRelease): return "uninstall the Helm release \(name)"
         case .cluster(.disownRelease): return "let go of the Helm release \(name), and delete nothing"
         case .cluster(.spreadDNS): return "move a DNS pod if all share a node"
-        case .cluster(.admitNode): return "admit node \(name)"
+        case .cluster(.admitNode): return step.reason.old == nil ? "admit node \(name)" : "update node \(name)"
         case .cluster(.deleteNode): return "remove node \(name)"
         case .cluster(.taintNode): return "prefer other nodes to \(name) for new pods"
         case .cluster(.cordonNode): return "no new pods on \(name)"
@@ -95,7 +96,7 @@ enum StepText {
         switch step.action.name {
         case .startMachine, .stopMachine, .taintNode, .drainNode, .validateNode, .ensureSecrets, .formEtcd, .joinEtcd, .handOverEtcd,
             .startEtcd, .stageBinaries, .upgradePackages, .rebootMachine, .waitForAPI, .markEtcd, .useIssuer, .markDeleting, .forgetCluster,
-            .deleteKeptObjects, .disownRelease:
+            .deleteKeptObjects, .disownRelease, .applyManifests:
             return nil
         case .deleteMachine, .deleteNetwork, .deleteVolume, .deleteRoute, .deleteNode, .leaveEtcd, .restoreEtcd, .removeAddon,
             .publishIssuer, .withdrawIssuers, .spreadDNS, .applyRelease, .uninstallRelease:
@@ -107,11 +108,16 @@ enum StepText {
         case .keepRecoveryKit: return old == Reason.unknownValue ? " (compared once the machine is reachable)" : nil
         // Digests mean nothing to the user.
         case .applyAddon: return old.prefix { $0 != "@" }.allSatisfy(\.isHexDigit) ? nil : " (\(old))"
-        case .ensureNetwork, .createMachine, .resizeMachine, .setRoute, .connect, .startServices, .stopServices, .applyManifests,
+        case .ensureNetwork, .createMachine, .resizeMachine, .setRoute, .connect, .startServices, .stopServices,
             .admitNode, .cordonNode,
             .uncordonNode:
             return " (\(step.reason))"
         }
+    }
+
+    /// The user's own manifests are applied like add-ons, but the spec doesn't call them that.
+    private static func addon(_ name: String) -> String {
+        Addon.isOwn(name) || name == Addon.imagesName ? "the add-on \(name)" : "the manifests of \(name)"
     }
 
     private static func list(_ services: [NodeService]) -> String { services.map(\.rawValue).joined(separator: ", ") }

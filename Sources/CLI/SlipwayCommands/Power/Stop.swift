@@ -27,7 +27,6 @@ struct StopClusterCommand: AsyncParsableCommand {
         try await CommandContext.with(store, run: run) { context in
             let result = try await StopCluster(context)(name, yes: run.yes) { preview.show($0) }
             try preview.finish(result)
-            if result.report != nil { console.say("cluster \(name) is stopped; start it with: \(slipway: "start cluster \(name) --yes")") }
         }
     }
 }

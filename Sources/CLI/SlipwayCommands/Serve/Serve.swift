@@ -60,7 +60,7 @@ struct ServeRun: AsyncParsableCommand {
 
     private func serve(in commandEnvironment: CommandEnvironment) async throws {
         let console = commandEnvironment.console
-        let lines = EventLines(console: console, json: output == .json, level: logLevel, mentionsCtrlC: false)
+        let lines = EventLines(console: console, json: output == .json, level: logLevel)
         let show: @Sendable (RunEvent) -> Void = { event in
             // The keeper's own messages aren't part of a run, so they have no elapsed time.
             guard !lines.json, event.kind == .message else { return lines.show(event) }

@@ -15,6 +15,7 @@ struct Preview: Sendable {
     /// The title of an update that serves another purpose.
     var action: String?
     var isMarkdown = false
+    private var showsLimits = false
 
     init(console: Console, output: OutputFormat, detailedExitCode: Bool, isVerbose: Bool) {
         self.console = console
@@ -34,13 +35,20 @@ struct Preview: Sendable {
         isApplied = options.yes
     }
 
+    /// The preview of a saved plan.
+    var withLimits: Preview {
+        var preview = self
+        preview.showsLimits = !isApplied
+        return preview
+    }
+
     func show(_ plan: Plan) {
         guard !isMarkdown else { return console.print(PlanMarkdown(document: PlanDocument(plan), isVerbose: isVerbose).text) }
         do {
             // Previews go to stdout; with --yes the table goes to stderr.
             let isMessage = isApplied && output == .table
             let page = isMessage ? console.messages : console.output
-            let text = try PlanDocument(plan, action: action).text(as: output, isVerbose: isVerbose, page: page)
+            let text = try PlanDocument(plan, action: action, showsLimits: showsLimits).text(as: output, isVerbose: isVerbose, page: page)
             if isMessage { console.quote(text) } else { console.print(text) }
         } catch {
             console.say("the plan cannot be shown: \(String(describing: error))")
@@ -51,14 +59,10 @@ struct Preview: Sendable {
     /// - Throws: `SilentExit.no` with `detailedExitCode`, if a preview has changes or machines differ from the spec.
     func finish(_ result: OperationResult, next: Advice = "the same command with --yes") throws {
         defer { reportWhatIsLeft(after: result) }
-        if let report = result.report {
-            console.say("finished: \(report.summary)")
-        } else if !isApplied, !result.plan.isEmpty || result.plan.forecast != nil {
-            let command: Advice =
-                result.plan.needsRollOfAll ? "\(slipway: "rolling-update cluster \(result.plan.cluster.name) --all --yes")" : next
-            let flags = result.missingConsents.map(\.rawValue).joined(separator: " ")
-            let refusal: Advice = "Slipway won't apply it until you avoid those losses, or allow them with \(flags)"
-            console.say("This was a preview. " + (flags.isEmpty ? "To apply it, run \(command)" : refusal))
+        if result.report != nil {
+            console.say(RunEnding(of: [result]).text)
+        } else if !isApplied, !result.plan.isEmpty || result.plan.forecast?.steps != nil {
+            console.say("This was a preview. " + Self.nextStep(after: result, applying: next))
             if detailedExitCode { throw SilentExit.no }
         } else if result.plan.editedManifests != nil, detailedExitCode {
             throw SilentExit.no
@@ -67,17 +71,19 @@ struct Preview: Sendable {
         }
     }
 
-    /// Reports the plans of one command, with one line for all that were applied.
-    func finish(phases results: [OperationResult]) throws {
-        let reports = results.compactMap(\.report)
-        if var total = reports.first {
-            for (index, report) in reports.enumerated().dropFirst() {
-                // A step's id is unique only within its plan.
-                for (id, outcome) in report.outcomes { total.outcomes["\(index) \(id)"] = outcome }
-                total.skipped += report.skipped
-            }
-            console.say("finished: \(total.summary)")
+    private static func nextStep(after result: OperationResult, applying command: Advice) -> Advice {
+        let flags = result.missingConsents.map(\.rawValue).joined(separator: " ")
+        if !flags.isEmpty { return "Slipway won't apply it until you avoid those losses, or allow them with \(flags)" }
+        if result.plan.needsRollOfAll {
+            return "To apply it, run \(slipway: "rolling-update cluster \(result.plan.cluster.name) --all --yes")"
         }
+        guard let objection = result.objection else { return "To apply it, run \(command)" }
+        return "Slipway won't apply it, because \(objection.cause)\(objection.hint, after: "; ")"
+    }
+
+    /// Reports the plans of one command, with one line for all that were applied.
+    func finish(stages results: [OperationResult]) throws {
+        if results.contains(where: { $0.report != nil }) { console.say(RunEnding(of: results).text) }
         guard let last = results.last else { return }
         if last.report == nil { try finish(last) } else { reportWhatIsLeft(after: last) }
     }

@@ -19,8 +19,8 @@ struct Apply: AsyncParsableCommand {
             A saved plan comes from slipway plan cluster NAME --out FILE. Slipway inspects the cluster again. If the plan would be the \
             same now, --yes applies it. If anything differs, Slipway shows the difference and changes nothing (exit code 77).
 
-            A plan that was created with --reconcile also rolls and upgrades machines. Its phases are planned one after the other, and \
-            Slipway refuses to drain or delete a machine that the plan's limits don't name.
+            A plan that was created with --reconcile also rolls and upgrades machines. It is planned again when it is applied, and \
+            Slipway refuses to create, drain or delete more than the plan's limits allow.
             """)
 
     @Argument(help: "A saved plan.", completion: .file()) var plan: String?
@@ -63,7 +63,7 @@ struct Apply: AsyncParsableCommand {
         let planned = try PlanFile.decode(Data(data), from: file)
         let changes = try SpecChange.all(from: planned.stored, to: planned.desired)
         CommandEnvironment.current.pendingChanges.all = changes
-        let preview = Preview(console: Console.current, options: run)
+        let preview = Preview(console: Console.current, options: run).withLimits
         try await CommandContext.building(planned.plan.cluster.name, store, run: run, check: check) { context in
             StoredSpec.print(changes, under: "the plan's changes to the spec:", Console.current)
             let result = try await ApplyPlan(context)(planned, opensToWorld: openToWorld, yes: run.yes) { preview.show($0) }

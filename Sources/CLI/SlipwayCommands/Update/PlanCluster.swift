@@ -68,7 +68,7 @@ struct PlanClusterCommand: AsyncParsableCommand {
             let text = try await CommandContext.with(store, lockTimeout: lockTimeout) { try await PlanNetwork($0)(name, spec: spec) }
             return try TerraformFolder(path: out).write(text, cluster: name, console: console)
         }
-        let preview = Preview(console: console, output: output, detailedExitCode: detailedExitCode, isVerbose: verbose)
+        let preview = Preview(console: console, output: output, detailedExitCode: detailedExitCode, isVerbose: verbose).withLimits
         let source = file.flatMap { ["-f", $0] } + resets.words
         let verb = reconcile ? "reconcile" : "update"
         let options: [String] = source + (breakClients ? ["--break-clients"] : []) + drain.words

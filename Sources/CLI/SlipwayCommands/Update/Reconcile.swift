@@ -9,12 +9,11 @@ struct Reconcile: AsyncParsableCommand {
 struct ReconcileClusterCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "cluster",
-        abstract: "Replace lost machines, then update, then roll what still differs.",
+        abstract: "Replace lost machines, update the cluster and roll what differs.",
         usage: "slipway reconcile cluster [<name>] [-f <file>] [--yes] [options]",
         discussion: """
-            Runs three plans and inspects the cluster before each: repair, update, rolling update. Without --yes it shows one plan \
-            with every machine that the command would drain, stop or delete. To save the change for a review, use \
-            slipway plan cluster --reconcile --out FILE.
+            Shows one plan with the repairs, the update and the rolling update, and applies it with --yes. To save the change for a \
+            review, use slipway plan cluster --reconcile --out FILE.
             """)
 
     @Argument(help: "The cluster's name. Optional with -f.", completion: NameCompletion.clusters) var name: String?

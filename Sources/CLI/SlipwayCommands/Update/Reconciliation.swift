@@ -32,7 +32,7 @@ struct Reconciliation {
             let changesSpec = await StoredSpec.printChanges(of: name, by: spec, context: context, console: console)
             let results = try await ReconcileCluster(context)(
                 name, spec: spec, opensToWorld: opensToWorld, options: options, yes: run.yes, preview: preview.show)
-            try preview.finish(phases: results)
+            try preview.finish(stages: results)
             guard results.isEmpty else { return }
             // A program that reads the output expects a document.
             if run.output != .table, let state = try await context.store.readState(name) {

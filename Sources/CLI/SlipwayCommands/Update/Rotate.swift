@@ -52,7 +52,7 @@ struct RotateClusterCommand: AsyncParsableCommand {
         let preview = titled
         try await CommandContext.with(store, run: run, interactive: interactive, check: check) { context in
             let results = try await RotateCluster(context)(name, kinds, drain: drain.overrides, yes: run.yes) { preview.show($0) }
-            try preview.finish(phases: results)
+            try preview.finish(stages: results)
             guard run.yes else { return }
             try await KubeconfigFile.current.exportCreated(name, ttl: AdminCertificate.defaultLifetime, context: context, console: console)
         }

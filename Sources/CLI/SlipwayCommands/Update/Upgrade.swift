@@ -46,7 +46,7 @@ struct UpgradeClusterCommand: AsyncParsableCommand {
                 version: try await to?.version(toUpgrade: name, assets: assets, context: context), assets: assets, drain: drain.overrides,
                 breaksClients: breakClients)
             let results = try await UpgradeCluster(context)(name, options: options, yes: run.yes) { preview.show($0) }
-            try preview.finish(phases: results)
+            try preview.finish(stages: results)
             guard results.isEmpty else { return }
             let release = options.version.map { "Kubernetes \($0)" } ?? "the newest release available to it"
             console.say("no changes: cluster \(name) already runs \(release)")

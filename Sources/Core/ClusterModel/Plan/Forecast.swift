@@ -1,6 +1,8 @@
-/// The later phases of a command, which the plan in its preview doesn't cover.
+/// The later stages of a command. Each is planned again when its turn comes.
 public struct Forecast: Codable, Sendable, Equatable {
-    /// Machines that later plans of the same command disrupt.
+    /// The predicted steps, apart from those that the first stage has too. Nil if there are none.
+    public var steps: [Step]?
+    /// Machines that only the later stages disrupt.
     public var disruptions: [Disruption] = []
     /// Later work that can't be planned yet, each with the reason.
     public var unknown: [String] = []
@@ -69,4 +71,7 @@ extension Step {
     }
 
     public var terminatesPods: Bool { podEffect == .terminates }
+
+    /// Whether only the API can tell if the step is needed.
+    public var needsAPIToPlan: Bool { [.addon, .release, .manifests].contains(address.kind) }
 }

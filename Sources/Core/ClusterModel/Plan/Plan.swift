@@ -16,14 +16,20 @@ public struct Plan: Codable, Sendable, Equatable {
     public var tokens: [TokenGrant]
     /// Warnings that the user should read before confirming.
     public var warnings: [Advice]
+    /// The texts of the warnings that announce downtime or a loss of data.
+    @Transient public var lossWarnings: Set<String>? = nil
     /// Additional information about how the plan will run.
     public var notes: [Advice]?
     /// The JSON key for `isDeferred`. Plans saved by earlier releases have this key without `deferrals`.
     private var opensTheWay: Bool?
     /// Why the rest can't be planned yet. Nil if this plan is complete.
     public private(set) var deferrals: [Deferral]?
-    /// Set only in the preview of a command that continues after this plan.
+    /// Set only in the plan that is shown for a command, if the command continues after these steps.
     public var forecast: Forecast?
+    /// The plan's position in its command, counting from 1. Nil for the first, which is shown for the whole command.
+    public var stage: Int?
+    /// True if the API was down, so that the steps for add-ons are a precaution and may find nothing to do.
+    public var addonsAreUnknown: Bool?
     /// True if volumes on the machines' own disks may be deleted with the machines.
     public var deletesVolumes: Bool?
     /// True if the plan leaves machines that differ from the spec and need a rolling update.
@@ -46,7 +52,7 @@ public struct Plan: Codable, Sendable, Equatable {
     public var pools: [PoolUsage]?
     /// The losses that the user has allowed. Nil if there are none.
     public var consents: [Consent]?
-    /// Set only in the preview of a saved plan that covers later phases too.
+    /// The most that the command may do. Set only in a saved plan that also rolls, and in a shown plan that has a forecast.
     public var limits: PlanLimits?
     /// The entries of `manifests` whose objects were edited outside Slipway. Set only in a preview, and nil if there are none.
     public var editedManifests: [String]?
@@ -54,7 +60,7 @@ public struct Plan: Codable, Sendable, Equatable {
     private enum CodingKeys: String, CodingKey {
         case formatVersion, intent, cluster, steps, tokens, warnings, notes, deletesVolumes, needsRoll, givesHostsBack, networkSummary
         case deferrals, forecast, opensTheWay, location, outages, startsFirst, turns, pools, consents, limits, editedManifests
-        case untouchedMachines
+        case untouchedMachines, stage, addonsAreUnknown
     }
 
     public init(

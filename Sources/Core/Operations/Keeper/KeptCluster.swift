@@ -292,25 +292,25 @@ final class KeptCluster: Sendable {
         try await report(.repairing, "\(repair.title)")
         scaler.begin(repair)
         var losing: [String] = []
-        let planner: PlanRun.PlanMaker = { open, desired, _ in
-            let plan = try await open.plan(desired, for: repair, failedHosts: history.failedHosts ?? [])
-            losing = try await open.machinesWithLosses(in: plan)
-            // Checked here as well, so that a refused repair leaves no event and no machine names in the history.
-            let phases = Phases(run: PlanRun(command: .keeper(repair.kind), planners: []), open: open, desired: desired)
-            try await phases.enforce(PlanCheck.losses, on: plan)
+        var run = PlanRun(command: .keeper(repair.kind)) { stage in
+            let planned = try await stage.plan(for: repair, failedHosts: history.failedHosts ?? [])
+            losing = planned.machinesWithLosses
+            return planned
+        }
+        // A refused repair leaves no event, and no machine names in the history.
+        run.announce = { stage in
+            let plan = stage.planned.plan
             let made = repair.made
             repair.made += plan.newMachines.map(\.name).filter { !made.contains($0) }
             history.apply(repair, at: self.now)
             try await self.files.save(history, uid: state.uid)
-            if repair.kind.scales { return plan }
+            if repair.kind.scales { return }
             await context.createEvents(
                 repair.machines, of: state, reason: "Repairing", message: "about to \(repair.title)", isWarning: true)
-            return plan
         }
         var outcome = KeeperBoard.Outcome.done
         var detail: Advice = "done: \(repair.title)"
         do {
-            let run = PlanRun(command: .keeper(repair.kind), planners: [planner])
             _ = try await context.execute(run, in: session, yes: true, preview: { _ in })
             history.finish(repair)
             // Only later observations show whether a restart has helped.

@@ -13,7 +13,7 @@ struct Amendment {
 
 extension PlanRun {
     init(_ amendment: Amendment) {
-        let planner: PlanMaker = { open, desired, _ in try await open.plan(desired) { try Planner.amend($0, pools: amendment.pools) } }
-        self.init(command: .amend, planners: [planner], amendment: amendment)
+        let planner: PlanMaker = { stage in try await stage.plan { try Planner.amend($0, pools: amendment.pools) } }
+        self.init(command: .amend, planner: planner, amendment: amendment)
     }
 }

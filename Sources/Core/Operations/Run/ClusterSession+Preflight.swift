@@ -5,7 +5,7 @@ extension ClusterSession {
     /// Checks that the cloud is usable. An existing cluster's hosts are checked even in a preview, which would otherwise take hosts that
     /// refuse the login for hosts that are down.
     /// - Parameter appliesSpec: whether to check what the spec newly asks of the catalog, too, and to warn about what it is losing.
-    func preflight(_ desired: Cluster, from state: ClusterState, appliesSpec: Bool) async throws {
+    func preflight(_ desired: Cluster, from state: ClusterState, appliesSpec: Bool, isPreview: Bool) async throws {
         let traits = cloud.provider.traits
         guard traits.runsChecks(isPreview: isPreview) || (traits.usesExistingHosts && !state.machines.isEmpty) else { return }
         let sized = desired.sized(by: state)

@@ -26,7 +26,6 @@ extension ClusterSession {
         let plan = reviewed.plan
         let journal: any RunJournal =
             if let journal { journal } else { SessionJournal(session: session, initial: try await session.known()) }
-        try await checkAssets(for: plan)
         context.announce(plan)
         // From here on, machine addresses come from the state, because starting a machine in this run may change them again.
         if let seen = reviewed.seen?.cloud {

@@ -9,9 +9,10 @@ enum CommandKind: Equatable {
     case update
     /// Stores and delivers one `Amendment`.
     case amend
-    case apply(planDigest: String)
+    /// A saved plan of an update. The digest is nil while the plan is being created.
+    case apply(planDigest: String?)
     /// A saved plan with limits.
-    case applyPhases(planDigest: String)
+    case applyWithinLimits(planDigest: String?)
     case roll(RollSelection)
     case upgrade
     case reconcile
@@ -34,7 +35,7 @@ enum CommandKind: Equatable {
         switch self {
         case .create: "create"
         case .update, .amend, .deletePool: "update"
-        case .apply, .applyPhases: "apply"
+        case .apply, .applyWithinLimits: "apply"
         case .roll, .deleteMachine: "rolling-update"
         case .upgrade: "upgrade"
         case .reconcile: "reconcile"
@@ -55,7 +56,7 @@ enum CommandKind: Equatable {
         case .stop, .start: []
         case .patch: [.rollMachines]
         case .create, .update, .amend, .apply, .rotateKeys, .restore, .delete, .deletePool, .cleanHost: [.removeMachines]
-        case .applyPhases, .roll, .upgrade, .reconcile: [.removeMachines, .rollMachines, .introduceRelease]
+        case .applyWithinLimits, .roll, .upgrade, .reconcile: [.removeMachines, .rollMachines, .introduceRelease]
         case .rotateMachines, .deleteMachine, .keeper(.hung): [.removeMachines, .rollMachines]
         case .keeper(let repair): repair.scales ? [.removeMachines, .scaleDown] : [.removeMachines]
         }
@@ -64,15 +65,40 @@ enum CommandKind: Equatable {
     /// Whether the command is meant to apply the whole spec, and makes its spec the stored one. A command has to opt in.
     var appliesSpec: Bool {
         switch self {
-        case .create, .update, .apply, .applyPhases, .roll, .upgrade, .reconcile, .restore: true
+        case .create, .update, .apply, .applyWithinLimits, .roll, .upgrade, .reconcile, .restore: true
         default: false
+        }
+    }
+
+    /// Whether the command repairs, updates and rolls, until nothing differs from the spec.
+    var reconciles: Bool {
+        switch self {
+        case .applyWithinLimits, .upgrade, .reconcile: true
+        default: false
+        }
+    }
+
+    /// Whether the command may start a stopped cluster before it stores its spec. A saved plan can only be resumed once it has.
+    var mayStartWithStoredSpec: Bool {
+        switch self {
+        case .update, .roll, .upgrade, .reconcile: true
+        default: false
+        }
+    }
+
+    /// The record of the request, for a command that is logged as a rolling update.
+    var rollRequest: NoteChange? {
+        switch self {
+        case .roll(let selection): .rollRequested(RollRequest(selection))
+        case .deleteMachine: .rollRequested(nil)
+        default: nil
         }
     }
 
     var helmTurn: HelmTurn {
         switch self {
         case .create, .update, .apply: .withUpdate
-        case .applyPhases, .reconcile: .afterRoll
+        case .applyWithinLimits, .reconcile: .afterRoll
         default: .never
         }
     }
@@ -92,7 +118,7 @@ enum CommandKind: Equatable {
     /// Whether a successful run also completes a restore that was interrupted.
     var finishesRestore: Bool {
         switch self {
-        case .update, .applyPhases, .restore, .roll, .upgrade, .reconcile: true
+        case .update, .applyWithinLimits, .restore, .roll, .upgrade, .reconcile: true
         case .create, .amend, .apply, .rotateKeys, .rotateMachines, .patch, .stop, .start, .keeper: false
         case .delete, .deleteMachine, .deletePool, .cleanHost: false
         }
@@ -101,7 +127,7 @@ enum CommandKind: Equatable {
     /// Whether the command waits for applications after its last step, and fails if one stays down.
     var awaitsApplications: Bool {
         switch self {
-        case .create, .update, .apply, .applyPhases, .roll, .upgrade, .reconcile, .rotateKeys, .rotateMachines, .restore: true
+        case .create, .update, .apply, .applyWithinLimits, .roll, .upgrade, .reconcile, .rotateKeys, .rotateMachines, .restore: true
         case .amend, .patch, .start, .deleteMachine, .deletePool: true
         case .stop, .delete, .cleanHost: false
         // Waiting would hold the lock and delay other repairs, and a failure would count against a repair that has worked.
@@ -115,7 +141,7 @@ enum CommandKind: Equatable {
     /// The digest of the saved plan that the command applies.
     var planDigest: String? {
         switch self {
-        case .apply(let digest), .applyPhases(let digest): digest
+        case .apply(let digest), .applyWithinLimits(let digest): digest
         default: nil
         }
     }
@@ -131,7 +157,7 @@ enum CommandKind: Equatable {
         switch self {
         case .create, .amend, .restore, .start: "update cluster \(cluster) --yes"
         // A saved plan knows the command that created it.
-        case .apply, .applyPhases: nil
+        case .apply, .applyWithinLimits: nil
         case .cleanHost: nil
         case .keeper: "reconcile cluster \(cluster) --yes"
         case .update, .roll, .upgrade, .reconcile, .rotateKeys, .rotateMachines, .patch, .stop, .delete, .deleteMachine, .deletePool: nil

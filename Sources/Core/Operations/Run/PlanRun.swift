@@ -2,37 +2,41 @@ import ClusterModel
 import Planning
 import StateStore
 
-/// A command's part of a run: its planners, its desired spec and the user's consents. `OperationContext.execute` does the rest in the same
+/// A command's part of a run: its planner, its desired spec and the user's consents. `OperationContext.execute` does the rest in the same
 /// way for every command.
 struct PlanRun {
-    /// Observes the cluster and plans towards the spec.
-    /// - Parameter before: the part of the plan that was just applied, or nil for the first part.
-    typealias PlanMaker = (_ open: ClusterSession, _ desired: Cluster, _ before: Plan?) async throws -> Plan
+    /// Plans one stage. It is also called with predictions and before the review, so it must change nothing.
+    typealias PlanMaker = (StagePlanner) async throws -> Planned
 
     /// A risk that the user has accepted with a flag.
     enum Risk { case openToWorld, breakClients, removeFailedMachines }
 
-    /// Specifies where a command plans the machines that it disrupts after its first plan.
-    enum LaterRoll {
-        case lastPhase
-        /// In a separate run, which this planner predicts.
-        case separateRun(CommandKind, PlanMaker)
-    }
-
     var command: CommandKind
-    /// One planner per phase. If there are several, empty plans are skipped, and the last phase does whatever the others left undone.
-    var planners: [PlanMaker]
+    /// It is called again for as long as its plans are deferred.
+    var planner: PlanMaker
     /// Derives the spec from the state. For a narrow command, that state has the applied spec instead of the stored one.
     var desired: (ClusterState) throws -> Cluster = { $0.desired }
     var drain = DrainOverrides()
     var acceptedRisks: Set<Risk> = []
-    var laterRoll: LaterRoll?
+    /// Plans a stage that comes before all others, unless it has no steps.
+    var opening: PlanMaker?
+    /// Makes the changes that a command needs before its spec is stored and its first steps run, even if there are none.
+    var prepare: ((ClusterSession, ReviewedStage) async throws -> Void)?
+    /// Called before the steps of every stage.
+    var announce: ((ReviewedStage) async throws -> Void)?
+    /// A separate run that the command goes on with. This one shows and reviews it too.
+    var laterRun: Stages.Stage?
     /// Later work that a preview can't plan, each with the reason.
     var unplanned: [String] = []
     /// Whether the store must have the archives of the images that the spec names.
     var needsImages = true
     var savedPlan: PlanFile?
     var amendment: Amendment?
+
+    /// Returns the command that accepts the flags which allow losses, or nil if this one accepts them itself.
+    func commandAcceptingLosses(on cluster: String) -> ShellCommand? {
+        savedPlan?.planCommand ?? command.commandAcceptingLosses(on: cluster)
+    }
 }
 
 extension OperationContext {
@@ -46,16 +50,41 @@ extension OperationContext {
         return try await locked(name, run.command.name) { try await execute(run, in: $0, yes: yes, preview: preview) }
     }
 
-    /// Previews the run on a locked cluster, and with `yes` applies it.
+    /// Plans, reviews and shows the run on a locked cluster, and with `yes` applies it.
+    /// - Parameter preview: called with the plan of the whole command, and then with each later stage that runs.
     /// - Throws: `.invalidSpec` for a spec that opens the cluster to everyone and `.refused` if pods would be lost, unless the user
     ///   allowed it; and the errors of planning and applying.
     func execute(
         _ run: PlanRun, in locked: any StateSession, yes: Bool, preview: (Plan) -> Void
     ) async throws -> [OperationResult] {
-        let command = run.command
         let stored = try await locked.known()
+        return try await withPlan(of: run, in: locked, yes: yes) { prepared in
+            let review = prepared.review
+            if !yes, let refusal = review.findings.refusal { throw refusal }
+            // These commands say in their own words that there is nothing to do.
+            let isSilent =
+                run.command.reconciles && prepared.shown.isEmpty && prepared.shown.warnings.isEmpty && prepared.shown.forecast == nil
+            if !isSilent { preview(prepared.shown) }
+            var results: [OperationResult]
+            if yes {
+                var running = CommandRun(
+                    prepared.command, of: run, planner: prepared.planner, bounds: prepared.bounds, amended: prepared.target.amended)
+                results = try await running.apply(from: review.firstStage(), show: preview)
+            } else {
+                results = [try await previewResult(of: prepared, run: run, stored: stored)]
+            }
+            for index in results.indices { results[index].leavesStoredChanges = prepared.target.leavesStoredChanges }
+            return isSilent ? [] : results
+        }
+    }
+
+    /// Plans and reviews the run, and hands it to `work` while the cluster's connections are open.
+    func withPlan<Result: Sendable>(
+        of run: PlanRun, in locked: any StateSession, yes: Bool, _ work: (PreparedCommand) async throws -> Result
+    ) async throws -> Result {
+        let command = run.command
         let target = try await RunTarget(of: run, in: locked, context: self)
-        let (session, state) = (target.session, target.state)
+        let state = target.state
         var desired = target.desired
         // A saved plan has its own component versions.
         if command.appliesSpec, command.checksCloud, run.savedPlan == nil {
@@ -66,33 +95,35 @@ extension OperationContext {
         try OpenToWorld.check(desired, stored: state.desired, allowed: run.acceptedRisks.contains(.openToWorld))
         if command.checksCloud { try checkKeeper(of: desired) }
         if run.needsImages { try await ImageStore(state.name, in: store).check(desired, stored: state.desired) }
-        if yes, command.updatesAllMachines { try await replaceUnusedFutureCAs(in: session) }
-        return try await ClusterSession.open(self, session, place: state.place(towards: desired)) { open in
-            var open = open
-            (open.helmTurn, open.isPreview) = (command.helmTurn, !yes)
+        if yes, command.updatesAllMachines { try await replaceUnusedFutureCAs(in: target.session) }
+        return try await ClusterSession.open(self, target.session, place: state.place(towards: desired)) { open in
             if command.checksCloud {
                 // A restore has to go on with whatever spec the store has.
-                try await open.preflight(desired, from: state, appliesSpec: command.appliesSpec && command != .restore)
+                try await open.preflight(desired, from: state, appliesSpec: command.appliesSpec && command != .restore, isPreview: !yes)
                 if yes { try await open.cloud.checks.prepare() }
             }
-            if let file = run.savedPlan { try await open.adopt(file) }
-            let phases = Phases(run: run, open: open, desired: desired, amended: target.amended)
-            let location = await open.location(of: state, region: desired.spec.cloud.place.region)
-            func show(_ plan: Plan) {
-                var shown = plan.located(on: location)
-                if let warning = target.applied?.warning(for: plan) { shown.warnings.append(warning) }
-                preview(shown)
-            }
-            var results = if yes { try await phases.apply(show: show) } else { try await phases.preview(show: show) }
-            for index in results.indices { results[index].leavesStoredChanges = target.leavesStoredChanges }
-            if command.appliesSpec { try await phases.reportLastingWarnings() }
-            if yes { return results }
-            let current = await open.memory.observation.map { stored.refreshed(by: $0.cloud) } ?? stored
-            var differs = (command.appliesSpec ? current.showing(desired) : current).awaitsRoll
-            if !differs, !command.appliesSpec { differs = try await PendingWork(self).isUnapplied(stored) }
-            for index in results.indices where differs { results[index].differsFromSpec = true }
-            return results
+            if yes { try await Admission(self).takeOverIfRecovering(try await open.session.known(), in: open.cloud) }
+            return try await work(PreparedCommand(run, towards: desired, target: target, open: open, isPreview: !yes))
         }
+    }
+
+    private func previewResult(of prepared: PreparedCommand, run: PlanRun, stored: ClusterState) async throws -> OperationResult {
+        let open = prepared.planner.open
+        let desired = prepared.planner.desired
+        let seen = prepared.command.first.seen
+        var result = OperationResult(plan: prepared.shown, report: nil)
+        result.missingConsents = prepared.review.findings.missingConsents
+        result.objection = prepared.review.findings.firstObjection
+        let current = stored.refreshed(by: seen.cloud)
+        var differs = current.awaitsRoll
+        if run.command.appliesSpec {
+            differs = current.showing(desired).awaitsRoll
+            try await Verification(open: open, command: run.command, desired: desired, drain: run.drain).reportLastingWarnings(seen: seen)
+        } else if !differs {
+            differs = try await PendingWork(self).isUnapplied(stored)
+        }
+        if differs { result.differsFromSpec = true }
+        return result
     }
 }
 

@@ -1,6 +1,16 @@
 import ClusterModel
 import Engine
 import Planning
+import StateStore
+
+extension SlipwayError {
+    /// Returns the error of a command that stops between two of its parts, with the work that it has completed.
+    func after(_ work: String) -> SlipwayError {
+        var error = self
+        error.cause += "\nalready done: \(work)"
+        return error
+    }
+}
 
 /// Advice that a driver can't give, because it knows neither the command nor the health of machines before the run.
 extension RunFailure {
@@ -17,11 +27,23 @@ extension RunFailure {
         return failure
     }
 
+    /// Puts a lasting loss of quorum first among a run's errors, because the steps that it fails can only report a timeout.
+    /// - Parameter seen: the observation that the run was planned with.
+    func addingLostQuorum(in open: ClusterSession, plannedWith seen: Observation) async -> RunFailure {
+        guard let state = await open.session.state, LeaderlessEtcd.error(in: seen, state: state) != nil,
+            (try? await open.context.run.pause(LeaderlessEtcd.electionTimeout)) != nil, let now = try? await open.clients.observe(state),
+            let error = LeaderlessEtcd.error(in: now, state: state)
+        else { return self }
+        var failure = self
+        failure.report.errors.insert(error, at: 0)
+        return failure
+    }
+
     /// Suggests replacing machines that were broken before the run or accept no login, because a retry may fail in the same way.
     func advisingToReplace(brokenIn seen: Observation, after plan: Plan, state: ClusterState) -> RunFailure {
         // Without the API, as during a restore, any machine that has served may have been broken.
         let unknown = seen.cluster.api.status == .ready ? [] : state.machines.values.filter { $0.isNew != true }
-        let broken = seen.machines(of: state, where: \.isBroken).union(unknown.map(\.name))
+        let broken = seen.machines(of: state) { $0.isBroken || $0.runsPods && $0.awaitsRepair }.union(unknown.map(\.name))
             .subtracting(plan.targets(of: .deleteMachine))
         // The error of a host that is down already says how to remove it, together with any others.
         let adviseThemselves = Set(plan.steps.filter { $0.guards.contains(.hostResponds) }.map(\.machineName))

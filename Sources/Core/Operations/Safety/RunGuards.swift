@@ -26,7 +26,7 @@ extension ClusterSession {
     /// Returns the problems of the control plane and of one machine. Other machines may be joining or leaving.
     /// - Parameters:
     ///   - leaving: machines that the plan removes. It doesn't update their content.
-    ///   - broken: machines that were already broken when the plan was created.
+    ///   - broken: machines that already needed a repair when the plan was created.
     func problems(_ machine: String, leaving: Set<String>, broken: Set<String>, checks: RollChecks) async throws -> [String] {
         var state = try await session.known()
         // Without the other workers, the cost of this check doesn't grow with the cluster.

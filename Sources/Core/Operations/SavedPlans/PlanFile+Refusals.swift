@@ -30,21 +30,26 @@ extension PlanFile {
             : "the plan was created for another cluster of that name, which this store doesn't have"
     }
 
-    /// Explains that the plan is out of date.
+    /// Explains in one screen that the plan is out of date.
     /// - Parameters:
+    ///   - changes: the changes of the stored spec and the cluster.
+    ///   - steps: the steps that differ as a result.
     ///   - stored: the spec that is stored now.
-    ///   - serial: the state's serial now.
-    func staleness(_ differences: [String], stored: Cluster, serial: Int) -> String {
+    func staleness(_ changes: [String], steps: [String] = [], stored: Cluster) -> String {
         let subject = stored == self.stored ? "the cluster" : "the stored spec"
-        return "\(subject) has changed since the plan was created (serial \(self.serial), now \(serial)):\n"
-            + differences.map { "  \($0)" }.joined(separator: "\n")
+        var lines = Array(changes.prefix(5) + steps.prefix(4))
+        let hidden = changes.count + steps.count - lines.count
+        if hidden > 0 { lines.append("and \(TerminalText.counted(hidden, "more difference"))") }
+        return "\(subject) has changed since the plan was created:\n" + lines.map { "  \($0)" }.joined(separator: "\n")
     }
 
     /// Describes the losses that the file's consents would allow in `current`, and didn't allow at the review. Nil if there are none.
     func unreviewedLosses(of current: Plan, seen: Observation) -> String? {
         // Without a consent, the run refuses a loss anyway.
         guard let consents = drain?.consents, !consents.isEmpty else { return nil }
-        let losses = ConsentedLosses(of: current, seen: seen).added(since: ConsentedLosses(of: plan, seen: facts), under: consents)
+        var reviewed = plan
+        reviewed.steps += plan.forecast?.steps ?? []
+        let losses = ConsentedLosses(of: current, seen: seen).added(since: ConsentedLosses(of: reviewed, seen: facts), under: consents)
         return losses.isEmpty ? nil : "the plan would cause losses that it didn't show: \(losses.joined(separator: "; "))"
     }
 }

@@ -7,9 +7,9 @@ import SpecFormat
 /// A saved plan that can be reviewed and applied later: the steps, the desired spec, and the state it was based on. It has nothing from
 /// the encrypted secrets, but it does have the spec's scripts and ordinary files.
 public struct PlanFile: Codable, Sendable, Equatable {
-    /// The format of a plan with limits. Releases that don't know limits refuse it, instead of applying only a part. Other plans are
-    /// still version 1.
-    public static let currentFormatVersion = 2
+    /// The format of a plan with limits. Version 2 had no limits on new machines and restarts, and its releases refuse this one instead
+    /// of ignoring those. Other plans are still version 1.
+    public static let currentFormatVersion = 3
 
     public var apiVersion = Cluster.apiVersion
     public var kind = "PlanFile"
@@ -107,10 +107,10 @@ public struct PlanFile: Codable, Sendable, Equatable {
     }
 
     /// Returns whether `now` contains only the remaining work of this partly applied plan.
-    func isContinued(by now: PlanFile) -> Bool {
+    func isContinued(by now: Planned) -> Bool {
         let steps = plan.steps.keyed(by: \.id)
         let things = Set(plan.steps.map(\.machineName))
-        return [stored, desired].contains(now.stored)
+        return [stored, desired].contains(now.state.desired)
             && now.plan.steps.allSatisfy { step in
                 guard let planned = steps[step.id] else {
                     // A plan that was created without the API can't list the stale nodes that its run deletes.
@@ -128,10 +128,10 @@ public struct PlanFile: Codable, Sendable, Equatable {
             + FactDiff.differences(old: facts.withoutWorkload, new: seen.withoutWorkload)
     }
 
-    /// Returns one line for each change since the plan was created, including those of its steps.
+    /// Returns one line for each step that differs.
     /// - Parameter now: a fresh plan, created with this plan's pods and budgets.
-    func differences(from now: PlanFile) throws -> [String] {
-        var lines = try changes(stored: now.stored, facts: now.facts)
+    func stepChanges(in now: Planned) -> [String] {
+        var lines: [String] = []
         let (steps, newSteps) = (plan.steps.map(\.withoutRandomParts), now.plan.steps.map(\.withoutRandomParts))
         let (before, after) = (steps.keyed(by: \.id), newSteps.keyed(by: \.id))
         for step in plan.steps where after[step.id] == nil { lines.append("no longer to be done: \(step.id) (\(step.reason))") }

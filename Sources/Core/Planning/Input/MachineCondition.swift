@@ -19,6 +19,8 @@ public struct MachineCondition: Sendable, Equatable {
     let lacksEtcd: Bool
     /// Whether the control plane has installed units of etcd or the API server that aren't active.
     private let hasInactiveControlPlane: Bool
+    /// Whether a file is damaged, or an installed service that the machine's role needs isn't active.
+    private let hasLocalFault: Bool
     /// Whether the machine is an existing host that doesn't respond.
     private let isSilent: Bool
     private let hasNode: Bool
@@ -46,6 +48,7 @@ public struct MachineCondition: Sendable, Equatable {
         role = entry?.role ?? record?.role ?? .worker
         // A worker's image may have an unused unit for etcd.
         hasInactiveControlPlane = role == .controlPlane && [.etcd, .apiserver].contains { facts?.services[$0] ?? "active" != "active" }
+        hasLocalFault = facts?.hasFault(as: role) == true
         isSilent = record?.isSilent == true
         hasNode = node != nil
         isNodeReady = node?.isReady == true
@@ -77,6 +80,9 @@ public struct MachineCondition: Sendable, Equatable {
     /// Whether the machine was in service and is now degraded. Its repair may never succeed, so no other machine waits for it.
     public var isBroken: Bool { power == .running && isAdmitted && (login == .failed || !isNodeReady || hasInactiveControlPlane) }
 
+    /// Whether a plan that keeps the running machine would have to wait for a repair on it. Unlike a broken one, it may still serve.
+    public var awaitsRepair: Bool { power == .running && (login == .failed || hasLocalFault || hasNode && !isNodeReady) }
+
     /// Whether the keeper leaves the machine alone. A failed login doesn't count, because the fault may be on the keeper's side.
     var needsNoRepair: Bool { power == .running && (isNodeReady || !role.isNodeRole) }
 
@@ -100,6 +106,13 @@ public struct MachineCondition: Sendable, Equatable {
 
     /// Whether a member of etcd counts against the quorum without contributing to it.
     var isDeadMember: Bool { !canBeDrained || lacksEtcd }
+}
+
+extension HostFacts {
+    fileprivate func hasFault(as role: MachineRole) -> Bool {
+        let needed = role == .controlPlane ? NodeService.node + [.etcd, .apiserver, .controllerManager, .scheduler] : NodeService.node
+        return !damagedFiles.isEmpty || needed.contains { services[$0] ?? "active" != "active" }
+    }
 }
 
 extension Observation {

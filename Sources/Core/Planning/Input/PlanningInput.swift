@@ -17,6 +17,15 @@ public struct PlanningInput: Sendable {
     /// The zones that just ran out of capacity, by pool.
     public var fullZones: [String: Set<String>] = [:]
     public var helmTurn = HelmTurn.never
+    /// Whether a rolling update also does the work that is otherwise left to an update, such as switching the token issuer.
+    public var isReconciling = false
+    /// Workers that get no repair, because a later stage of the command deletes them.
+    public var unrepaired: Set<String> = []
+    /// Machines that the command may not delete, so that others are chosen as surplus.
+    public var protected: Set<String> = []
+    /// Whether the host that one replacement frees serves the next in the same plan. Such a plan can't be applied. It lets a prediction
+    /// cover a pool in one plan, where the run needs one for each host.
+    public var reusesReleasedHosts = false
     /// Zones in which a keeper's repair creates no machine.
     var avoidedZones: Set<String> = []
     /// Spare hosts that have just failed their checks.
@@ -63,6 +72,9 @@ public struct PlanningInput: Sendable {
 extension PlanningInput {
     /// Whether the machines' workloads are known, which requires the API unless the cluster is too new to have any.
     var knowsWorkload: Bool { !ControlPlaneRules.mark(self).isInitialised || observation.cluster.api.status == .ready }
+
+    /// Returns whether a plan with this intent does all of an update's work.
+    func isUpdate(_ intent: Plan.Intent) -> Bool { intent == .update || intent == .roll && isReconciling }
 
     /// Returns the hosts for a pool's new machines in order of preference, or nil if the cloud creates machines.
     func spares(of pool: String) -> [HostSpec]? {

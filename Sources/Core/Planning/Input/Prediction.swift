@@ -1,37 +1,47 @@
 import Bootstrap
 public import ClusterModel
 
-/// The state and the observation that plans leave if they succeed. A preview plans the later phases of a command against them.
+/// The state and the observation that plans leave if they succeed. The later stages of a command are planned against them.
 ///
-/// It covers machines, nodes and etcd's members, which decide what a later plan disrupts. Pods stay where they were observed, because
-/// only the scheduler knows where they go.
-public struct Prediction {
+/// It covers machines, nodes and etcd's members, which decide what a later plan creates and disrupts. Pods stay where they were observed,
+/// because only the scheduler knows where they go. Whatever couldn't be observed is assumed to work.
+public struct Prediction: Sendable {
     public private(set) var state: ClusterState
     public private(set) var observation: Observation
+    /// Whether a plan has created the cluster's secrets.
+    public private(set) var createdSecrets = false
     private var records: [String: MachineRecord]
     private var nodes: [String: NodeObservation]
     private var members: [EtcdFacts.Member]
+    /// Whether etcd runs, so that a plan can read `members`.
+    private var knowsMembers: Bool
 
-    /// Returns whether enough was observed. Machines that are started or reached later may reveal any workload and any members.
-    public static func isPossible(from seen: Observation) -> Bool {
+    /// Returns whether enough was observed to predict without assumptions.
+    public static func isCertain(from seen: Observation) -> Bool {
         seen.cluster.api.status == .ready && ControlPlaneMembers.known(seen) != nil
     }
 
-    /// - Parameter desired: the spec that the plans lead to. A run stores it before its first step.
-    public init(after plans: [Plan], towards desired: Cluster, state: ClusterState, seen: Observation) throws {
+    public init(state: ClusterState, seen: Observation) {
         self.state = state.refreshed(by: seen.cloud)
         observation = seen
         records = seen.cloud.machines.keyed(by: \.name)
         nodes = seen.cluster.nodes.keyed(by: \.name)
-        members = ControlPlaneMembers.known(seen) ?? []
-        self.state.apply(.desired(desired))
-        for plan in plans {
-            for step in plan.steps { try apply(step.action, to: step.machineName) }
-        }
+        let known = ControlPlaneMembers.known(seen)
+        let withData = state.machines.controlPlane.filter { $0.providerID != nil && seen.hosts[$0.name]?.facts?.hasEtcdData != false }
+        members = known ?? withData.map { EtcdFacts.Member(id: 0, name: $0.name) }
+        knowsMembers = known != nil
+    }
+
+    /// Applies a change that a run records outside its steps.
+    public mutating func record(_ change: StateChange) { state.apply(change) }
+
+    public mutating func apply(_ plan: Plan) throws {
+        for step in plan.steps { try apply(step.action, to: step.machineName) }
+        if plan.isDeferred(by: .bastion) { reachMachinesBehindBastion() }
         observation.cloud.machines = Array(records.values).sorted(byText: \.name)
         observation.cluster.nodes = Array(nodes.values).sorted(byText: \.name)
-        let etcd = EtcdFacts(id: 0, leader: 0, members: members)
-        for entry in self.state.machines.controlPlane where observation.hosts[entry.name]?.facts != nil {
+        let etcd = knowsMembers ? EtcdFacts(id: 0, leader: 0, members: members) : nil
+        for entry in state.machines.controlPlane where observation.hosts[entry.name]?.facts != nil {
             changeFacts(of: entry.name) { $0.etcd = etcd }
         }
     }
@@ -58,10 +68,20 @@ public struct Prediction {
         case .machine(.installBinaries(let version)):
             let companions = try NodeBinaries(for: state.machines[name]?.role ?? .worker, version, of: state.desired.spec).companions
             changeFacts(of: name) { ($0.binaries, $0.companions) = (version, companions) }
+            if let held = state.machines[name]?.version, held != version { state.apply(.machineUpgrading(name: name)) }
         case .machine(.installContent(let digest)):
             changeFacts(of: name) { ($0.specDigest, $0.damagedFiles, $0.certificatesUntil, $0.certificatesFrom) = (digest, [], nil, nil) }
         case .machine(.startServices(let services)): set(services, to: "active", on: name)
         case .machine(.stopServices(let services)): set(services, to: "inactive", on: name)
+        case .machine(.startEtcd):
+            set([.etcd], to: "active", on: name)
+            knowsMembers = true
+        case .etcd(.formEtcd(_, let names)): startEtcd(on: names)
+        case .etcd(.restoreEtcd(_, let target, let former)): restore(onto: target, stopping: former)
+        case .cluster(.waitForAPI): startAPI()
+        case .record(.ensureSecrets): createdSecrets = true
+        case .record(.markEtcd(let mark)): state.apply(.etcd(mark))
+        case .record(.useIssuer(let url)): state.apply(.issuers(state.issuerRecord.signing(as: url)))
         case .etcd(.joinEtcd):
             // A member that was added but never started has no name.
             members = members.filter { $0.name != name && !$0.name.isEmpty } + [EtcdFacts.Member(id: 0, name: name)]
@@ -77,12 +97,12 @@ public struct Prediction {
         // A later step of the same plan completes or reverts these.
         case .machine(.stageBinaries), .etcd(.handOverEtcd), .cluster(.taintNode), .cluster(.cordonNode), .cluster(.drainNode): break
         // These belong to plans after which nothing is predicted.
-        case .machine(.startEtcd), .machine(.upgradePackages), .machine(.rebootMachine), .etcd(.formEtcd), .etcd(.restoreEtcd): break
+        case .machine(.upgradePackages), .machine(.rebootMachine), .record(.markDeleting), .record(.forgetCluster): break
         // A later plan may repeat these, which disrupts no machine.
         case .cloud(.ensureNetwork), .cloud(.deleteNetwork), .cloud(.deleteVolume), .cloud(.publishIssuer), .cloud(.withdrawIssuers),
-            .machine(.keepRecoveryKit), .cluster(.waitForAPI), .cluster(.applyManifests), .cluster(.applyAddon), .cluster(.removeAddon),
+            .machine(.keepRecoveryKit), .cluster(.applyManifests), .cluster(.applyAddon), .cluster(.removeAddon),
             .cluster(.deleteKeptObjects), .cluster(.applyRelease), .cluster(.uninstallRelease), .cluster(.disownRelease),
-            .cluster(.spreadDNS), .record:
+            .cluster(.spreadDNS):
             break
         }
     }
@@ -99,6 +119,47 @@ public struct Prediction {
             address: address, status: .running, tags: [:])
     }
 
+    private mutating func startEtcd(on names: [String]) {
+        members = names.map { EtcdFacts.Member(id: 0, name: $0) }
+        knowsMembers = true
+        for name in names {
+            changeFacts(of: name) { $0.hasEtcdData = true }
+            set([.etcd], to: "active", on: name)
+        }
+    }
+
+    /// Leaves one member of etcd and no API. The backup has other pods than those that were observed.
+    private mutating func restore(onto target: String, stopping former: [String]) {
+        for name in former {
+            changeFacts(of: name) { $0.hasEtcdData = false }
+            set([.etcd, .apiserver, .controllerManager, .scheduler], to: "inactive", on: name)
+        }
+        startEtcd(on: [target])
+        observation.cluster.api.status = .unreachable
+        observation.cluster.workload = nil
+        nodes = [:]
+    }
+
+    /// An API that was down lists a ready node for every running machine.
+    private mutating func startAPI() {
+        knowsMembers = true
+        guard observation.cluster.api.status != .ready else { return }
+        observation.cluster.api.status = .ready
+        for entry in state.machines.values where entry.isNode && nodes[entry.name] == nil && records[entry.name]?.status == .running {
+            nodes[entry.name] = NodeObservation(name: entry.name, conditions: [Self.ready])
+        }
+    }
+
+    private mutating func reachMachinesBehindBastion() {
+        let running = state.machines.values.filter { $0.isNode && records[$0.name]?.status == .running }
+        for entry in running where observation.hosts[entry.name]?.facts == nil {
+            set(NodeService.node + (entry.role == .controlPlane ? NodeService.controlPlane : []), to: "active", on: entry.name)
+        }
+        if state.machines.controlPlane.allSatisfy({ records[$0.name]?.status != .stopped }) { knowsMembers = state.etcd.isInitialised }
+    }
+
+    private static let ready = NodeObservation.Condition(type: "Ready", status: "True")
+
     private mutating func admit(_ name: String, as design: DesiredNode) {
         var node = nodes[name] ?? NodeObservation(name: name)
         let replaced = design.staleTaints(on: node) + design.taints + [DesiredNode.startupTaint]
@@ -107,7 +168,7 @@ public struct Prediction {
         node.annotations.merge(design.annotations) { $1 }
         node.providerID = state.machines[name]?.providerID
         node.podCIDR = "\(design.podCIDR)"
-        node.conditions = [NodeObservation.Condition(type: "Ready", status: "True")]
+        node.conditions = [Self.ready]
         nodes[name] = node
         state.apply(.machineServes(name: name))
     }

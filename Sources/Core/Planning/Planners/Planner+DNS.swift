@@ -10,7 +10,7 @@ extension Planner {
         let actions = Set(plan.steps.map(\.action.name))
         let movesPods = actions.contains(.drainNode) || plan.steps.contains { $0.address == address }
         let addsNode = placement.sharedNode != nil && !actions.isDisjoint(with: [.admitNode, .uncordonNode])
-        let isDue = placement.canSpread && [.create, .update].contains(plan.intent)
+        let isDue = placement.canSpread && (plan.intent == .create || input.isUpdate(plan.intent))
         guard isDue || (movesPods || addsNode) && input.desired.spec.nodesForDNS > 1 else { return plan }
         return plan.ending(
             with: .cluster(.spreadDNS), at: address,

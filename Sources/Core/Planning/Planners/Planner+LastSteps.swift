@@ -13,7 +13,7 @@ extension Planner {
     /// Lets an update rewrite the outdated parts of a network that otherwise matches the spec. Only add-ons wait for that, because their
     /// new releases may need the new permissions.
     public static func refreshingNetwork(in plan: Plan, _ input: PlanningInput) -> Plan {
-        guard plan.intent == .update, !plan.isDeferred, let network = input.observation.cloud.network else { return plan }
+        guard input.isUpdate(plan.intent), !plan.isDeferred, let network = input.observation.cloud.network else { return plan }
         let outdated = NetworkDifference.outdated(on: input.desired.spec.cloud.provider, observed: network.parts ?? [:])
         guard let reason = NetworkDifference.summary(outdated), !plan.steps.contains(where: { $0.action.name == .ensureNetwork }) else {
             return plan

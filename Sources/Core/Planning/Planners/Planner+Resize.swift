@@ -1,7 +1,7 @@
 public import ClusterModel
 
 extension Planner {
-    /// Plans the first phase of resizing the only control plane node while its API is down, for example because it ran out of memory. A
+    /// Plans the first stage of resizing the only control plane node while its API is down, for example because it ran out of memory. A
     /// resize keeps the disk and needs neither the API nor a login. The next plan starts the machine.
     /// - Returns: Nil in any other situation.
     static func resizeWithoutAPI(_ input: PlanningInput, scope: ChangeScope) -> Plan? {

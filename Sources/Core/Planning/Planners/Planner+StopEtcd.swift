@@ -20,7 +20,7 @@ extension Planner {
         return Plan(intent: .update, cluster: input.state.identity, steps: builder.steps)
     }
 
-    /// Plans the first phase for a cluster whose etcd members reject each other's certificates, as when those from earlier releases expire
+    /// Plans the first stage for a cluster whose etcd members reject each other's certificates, as when those from earlier releases expire
     /// after a year. Returns nil for any other cluster.
     static func stopForCertificateRenewal(_ input: PlanningInput, intent: Plan.Intent) throws -> Plan? {
         let members = input.state.machines.controlPlane.filter { $0.providerID != nil }

@@ -30,6 +30,16 @@ public enum Planner {
         return try plan(input, intent: .roll, scope: .roll(chosen))
     }
 
+    /// Plans everything that makes the cluster match its spec: repairs, an update and a rolling update of the machines that differ.
+    /// - Throws: any error from `converge`.
+    public static func reconcile(_ input: PlanningInput) throws -> Plan {
+        var state = input.state
+        state.desired = input.desired
+        guard state.rollReasons.isEmpty else { return try roll(input, .differing) }
+        // A machine that is only intended may be outdated too.
+        return try plan(input, intent: ControlPlaneRules.mark(input).isInitialised ? .update : .create, scope: .roll(.differing))
+    }
+
     /// Plans restoring an etcd snapshot onto one control plane machine, creating one if none is left. `converge` plans the rest afterwards.
     /// - Parameter holder: The machine that has the snapshot, or nil if it is uploaded.
     /// - Throws: `.refused` if etcd was never formed, or `.unreachable` if a running control plane machine doesn't respond.
@@ -96,18 +106,19 @@ public enum Planner {
         if let unknownAddons { deferrals.append(unknownAddons) }
         if scope != .repair, try leavesZone(fleet, input) { deferrals.append(.networkZones) }
         // A failed publication would block a rolling update's replacements.
-        let publishes: Bool = [.create, .update, .restore].contains(intent) || (intent == .roll && !converge.fleet.mark.isInitialised)
+        let isUpdate = intent == .create || input.isUpdate(intent)
+        let publishes: Bool = isUpdate || intent == .restore || (intent == .roll && !converge.fleet.mark.isInitialised)
         if stoppedEtcdMachines.isEmpty, publishes {
-            // Switching needs a second plan, in which a rolling update might replace its machines again.
+            // Switching needs a second plan, in which a forced rolling update might replace its machines again.
             let issuer = IssuerSteps(fleet: converge.fleet, builder: converge.builder)
-            if issuer.plan(switches: deferrals.isEmpty && [.create, .update].contains(intent)) { deferrals.append(.issuerSwitch) }
+            if issuer.plan(switches: deferrals.isEmpty && isUpdate) { deferrals.append(.issuerSwitch) }
         }
         let forecast = RollForecast(fleet, input: input)
         let release =
             converge.builder.steps.isEmpty
             ? [] : ReleaseWarnings.all(for: converge.fleet.version, isCreate: intent == .create, now: input.now)
 
-        return Plan(
+        var plan = Plan(
             intent: intent, cluster: input.state.identity, steps: converge.builder.steps,
             tokens: [
                 TokenGrant(.etcdMembership, count: 1), TokenGrant(.unavailable(pool: MachineRole.controlPlanePool), count: 1),
@@ -117,6 +128,8 @@ public enum Planner {
             deferrals: deferrals,
             deletesVolumes: input.drain.deletesVolumes, needsRoll: fleet.needsRoll, givesHostsBack: input.usesExistingHosts,
             networkSummary: converge.builder.networkSummary)
+        plan.lossWarnings = forecast.losses
+        return plan
     }
 
     /// Returns the reason to plan again once the API is back, if the command has to remove add-ons that the spec doesn't list. Only the API
@@ -125,7 +138,7 @@ public enum Planner {
         guard !input.knowsWorkload else { return nil }
         // An update or a rolling update also completes an interrupted restore.
         if input.state.restoring != nil, [.update, .restore, .roll].contains(intent) { return .restore }
-        return intent == .update ? .apiDown : nil
+        return input.isUpdate(intent) ? .apiDown : nil
     }
 
     /// Whether the plan removes a control plane machine from a zone that the network keeps only for such machines.

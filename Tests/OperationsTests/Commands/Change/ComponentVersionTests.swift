@@ -89,17 +89,19 @@ import Testing
         }
     }
 
+    /// A spec that isn't stored yet can wait until the command has started the cluster with the stored one.
     @Test(arguments: [false, true]) func etcdMinorReleaseWaitsUntilAStoppedClusterCanBeBackedUp(isStored: Bool) async throws {
         try await withCluster { harness in
             let pinned = pinning(etcd: "3.7.0")
             _ = try await StopCluster(harness.context)("demo", yes: true) { _ in }
-            if isStored { _ = try await ReplaceSpec(harness.context)(pinned) }
-            harness.simulator.changes.clear()
-            let error = try await expectError(.refused) { try await harness.update(isStored ? nil : pinned) }
-            #expect(error.hint?.contains("slipway start cluster demo --yes") == true && harness.simulator.changes.all.isEmpty)
-
-            _ = try await StartCluster(harness.context)("demo", yes: true) { _ in }
-            #expect(versionFile(harness).contains("etcd 3.6."))
+            if isStored {
+                _ = try await ReplaceSpec(harness.context)(pinned)
+                harness.simulator.changes.clear()
+                let error = try await expectError(.refused) { try await harness.update() }
+                #expect(error.hint?.contains("slipway start cluster demo --yes") == true && harness.simulator.changes.all.isEmpty)
+                _ = try await StartCluster(harness.context)("demo", yes: true) { _ in }
+                #expect(versionFile(harness).contains("etcd 3.6."))
+            }
             try await harness.update(isStored ? nil : pinned)
             #expect(versionFile(harness).contains("etcd 3.7.0\n"))
             #expect(try await BackupStore("demo", in: harness.store).records(uid: try await harness.uid).count == 1)
@@ -118,7 +120,8 @@ import Testing
     @Test func stoppedMachineKeepsItsNewerEtcd() async throws {
         try await withCluster { harness in
             try await harness.simulator.stopMachine(try await harness.state().identity, name: Harness.controlPlaneNode)
-            await #expect(throws: RunFailure.self) { try await harness.update(pinning(etcd: "3.5.35")) }
+            _ = try await ReplaceSpec(harness.context)(pinning(etcd: "3.5.35"))
+            await #expect(throws: RunFailure.self) { try await harness.update() }
             #expect(versionFile(harness).contains("etcd 3.6."))
         }
     }

@@ -28,7 +28,7 @@ import Testing
     }()
 
     private func repair(_ harness: Harness) async throws {
-        let run = PlanRun(command: .reconcile, planners: [{ open, desired, _ in try await open.plan(desired) { try Planner.repair($0) } }])
+        let run = PlanRun(command: .reconcile, planner: { try await $0.plan(Planner.repair) })
         _ = try await harness.context.execute(run, on: "demo", yes: true) { _ in }
     }
 

@@ -48,7 +48,7 @@ public struct RestoreCluster: Sendable {
             let secrets = try await context.secretsIfCreated(of: state, doing: "planning the restore")
             let machines = try await ControlPlaneMachines(admitting: state, secrets: secrets, context: context)
             // This plan adds the other members and starts everything else. Only then is it known which nodes the backup brought back.
-            var run = PlanRun(command: .restore, planners: [{ open, desired, _ in try await open.plan(desired, intent: .restore) }])
+            var run = PlanRun(command: .restore, planner: { try await $0.plan(intent: .restore) })
             if let file { run.desired = { try file.merged(with: $0.desired) } }
             let progress = try await RestoreProgress(state.restoring, asked: original?.record.id ?? brought?.id ?? wanted, machines)
             var found: LocatedBackup?
@@ -64,12 +64,7 @@ public struct RestoreCluster: Sendable {
                     } else if let brought { brought } else { try await find(wanted, progress, machines, secrets: secrets, yes: yes) }
                 context.backup = RestoredBackup(
                     file: source.file, highestRevision: source.highestRevision, from: original?.record.cluster.name)
-                run.planners.insert(
-                    { open, desired, _ in try await open.plan(desired) { try Planner.restore($0, backup: source.id, on: source.machine) } },
-                    at: 0)
-                run.unplanned = [Deferral.restore.explanation]
-                // The last phase also applies what is pending in the spec, such as a smaller pool.
-                run.laterRoll = .separateRun(.restore) { open, desired, _ in try await open.plan(desired, intent: .restore) }
+                run.opening = { stage in try await stage.plan { try Planner.restore($0, backup: source.id, on: source.machine) } }
                 found = source
             }
             let results = try await context.execute(run, in: session, yes: yes, preview: preview)

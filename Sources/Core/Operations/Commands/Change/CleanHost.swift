@@ -16,9 +16,9 @@ public struct CleanHost: Sendable {
     public func callAsFunction(
         _ name: String, host: String, forgets: Bool = false, yes: Bool, preview: @Sendable (Plan) -> Void
     ) async throws -> OperationResult {
-        let planner: PlanRun.PlanMaker = { open, desired, _ in
-            let seen = try await open.observe()
-            var records = try Self.removedHosts(named: host, in: try await open.session.known())
+        var run = PlanRun(command: .cleanHost) { stage in
+            let seen = try await stage.observe()
+            var records = try Self.removedHosts(named: host, in: try await stage.state())
             if records.isEmpty {
                 context.say("\(host) already counts as cleaned; if it was only forgotten, run slipway-clean-host --yes on it")
             }
@@ -33,19 +33,23 @@ public struct CleanHost: Sendable {
                     if seen.cloud.hostConditions?[record.machine.name] == .idle {
                         context.say("warning: \(record.address) still has the cluster's keys and data")
                     }
-                    if yes { try await open.session.record(.hostLeft(HostRecord(record.machine, .cleaned))) }
                     context.say(
                         "\(record.address) \(yes ? "now counts" : "would count") as cleaned: Slipway stops checking it and warning about it"
                     )
                 }
                 records = []
             }
-            return try await open.plan(desired, observation: seen) { [records] in
+            return try await stage.plan(seen: seen) { [records] in
                 try Planner.cleanHost($0, at: records.first?.address ?? host, machines: records.map(\.machine.name))
             }
         }
-        return try await context.execute(PlanRun(command: .cleanHost, planners: [planner]), on: name, yes: yes, preview: preview)
-            .finalResult
+        run.prepare = { open, stage in
+            guard forgets else { return }
+            for record in try Self.removedHosts(named: host, in: stage.planned.state) {
+                try await open.session.record(.hostLeft(HostRecord(record.machine, .cleaned)))
+            }
+        }
+        return try await context.execute(run, on: name, yes: yes, preview: preview).finalResult
     }
 
     /// Returns no records for a host that is cleaned already.

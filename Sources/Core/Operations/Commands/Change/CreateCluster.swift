@@ -62,7 +62,7 @@ public struct CreateCluster: Sendable {
             if isNew { try await ImageStore(cluster.name, in: context.store).check(cluster) }
             try await store(cluster, in: session)
             let run = PlanRun(
-                command: .create(isNew: isNew), planners: [{ open, desired, _ in try await open.plan(desired, intent: .create) }],
+                command: .create(isNew: isNew), planner: { try await $0.plan(intent: .create) },
                 desired: { $0.desired.attaching(secretContents: cluster.spec.secretContents) })
             return try await context.execute(run, in: session, yes: yes, preview: preview).finalResult
         }

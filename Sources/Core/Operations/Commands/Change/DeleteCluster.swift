@@ -36,11 +36,13 @@ public struct DeleteCluster: Sendable {
             return try await ClusterSession.open(context, session, place: place) { open in
                 let cloud = open.cloud
                 let identity: ClusterIdentity
+                var objection: SlipwayError?
                 do {
-                    identity =
-                        if let state { state.identity } else {
-                            try await lost(name, in: cloud, uid: uid, withVolumes: deletingVolumes, yes: yes)
+                    (identity, objection) =
+                        if let state { (state.identity, nil) } else {
+                            try await lost(name, in: cloud, uid: uid, withVolumes: deletingVolumes)
                         }
+                    if yes, let objection { throw objection }
                 } catch var error as SlipwayError where error.code == .notFound {
                     if deletingBackups, let result = try await removeBackups(ofDeleted: name, uid: uid, yes: yes) { return result }
                     if let stored, let uid {
@@ -60,15 +62,20 @@ public struct DeleteCluster: Sendable {
                 let silent = forgetsMachines ? nil : Planner.refusal(ofSilentHostsIn: seen, deleting: name)
                 for refusal in [silent, try await open.refusal(ofDeletion: plan)].compactMap(\.self) {
                     guard !yes else { throw refusal }
+                    objection = objection ?? refusal
                     plan.warnings.append("\(refusal.cause)\(refusal.hint, after: "; ")")
                 }
                 if deletingBackups {
                     let ids = try await BackupStore(name, in: context.store).records(uid: identity.uid).map(\.id)
                     if !ids.isEmpty { plan.warnings.append("these backups are deleted, too: \(ids.joined(separator: ", "))") }
                 }
-                let reviewed = try open.reviewDeletion(plan, state: state, seen: seen)
+                let reviewed = try ReviewedPlan(deletion: plan, state: state, seen: seen)
                 preview(plan.located(on: await open.location(of: state, region: state?.place.region)))
-                guard yes, !plan.isEmpty else { return OperationResult(plan: plan, report: nil) }
+                guard yes, !plan.isEmpty else {
+                    var result = OperationResult(plan: plan, report: nil)
+                    result.objection = objection
+                    return result
+                }
                 var sent: UploadedBackups?
                 if let state {
                     sent = try await UploadedBackups(state.desired.spec.backups?.store, of: state.identity, state.desired.spec, context)
@@ -186,7 +193,9 @@ public struct DeleteCluster: Sendable {
 
     /// Finds a cluster by its tags. Deleting it requires --uid, because another user's cluster may have the same name and store path.
     /// - Parameter withVolumes: whether the volumes that an earlier delete kept are enough.
-    private func lost(_ name: String, in cloud: any Cloud, uid: String?, withVolumes: Bool, yes: Bool) async throws -> ClusterIdentity {
+    /// - Returns: the cluster, and the refusal to delete it if `uid` is nil.
+    private func lost(_ name: String, in cloud: any Cloud, uid: String?, withVolumes: Bool) async throws -> (ClusterIdentity, SlipwayError?)
+    {
         let found: ClusterFootprint
         do {
             found = try await LostCluster(name: name, store: context.store, uid: uid).footprint(in: cloud, doing: "deleting the cluster")
@@ -197,14 +206,15 @@ public struct DeleteCluster: Sendable {
             else { throw error }
             let deleted = ClusterIdentity(name: name, uid: uid)
             guard try await cloud.volumeService?.volumes(deleted).contains(where: \.isOwned) == true else { throw error }
-            return deleted
+            return (deleted, nil)
         }
-        guard yes, uid == nil else { return found.identity }
-        throw SlipwayError(
+        guard uid == nil else { return (found.identity, nil) }
+        let refusal = SlipwayError(
             .refused, at: Address(.cluster, name), doing: "deleting the cluster",
             cause: "its state is lost, and its tags match cluster \(found.identity.uid) with "
                 + (found.machines.isEmpty ? "no machines" : found.machines.sorted().joined(separator: ", ")),
             hint: "if that is the one: \(LostCluster.deletion(of: name, on: cloud.provider, uid: found.identity.uid))")
+        return (found.identity, refusal)
     }
 }
 

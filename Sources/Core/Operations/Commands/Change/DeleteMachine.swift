@@ -12,13 +12,11 @@ public struct DeleteMachine: Sendable {
     public func callAsFunction(
         _ name: String, machine: String, yes: Bool, drain: DrainOverrides, preview: @Sendable (Plan) -> Void
     ) async throws -> OperationResult {
-        // The machine may be gone by the time that a later plan creates its replacement.
-        var pool: String?
-        let planner: PlanRun.PlanMaker = { open, desired, _ in
-            if pool == nil { pool = try await open.session.known().machines[machine]?.pool }
-            return try await open.plan(desired, drain: drain) { [pool] in try Planner.replace($0, machine: machine, of: pool) }
+        let planner: PlanRun.PlanMaker = { stage in
+            // The machine may be gone by the time that a later plan creates its replacement.
+            try await stage.plan { try Planner.replace($0, machine: machine, of: stage.initial.machines[machine]?.pool) }
         }
-        let run = PlanRun(command: .deleteMachine(machine), planners: [planner], drain: drain)
+        let run = PlanRun(command: .deleteMachine(machine), planner: planner, drain: drain)
         return try await context.execute(run, on: name, yes: yes, preview: preview).finalResult
     }
 }

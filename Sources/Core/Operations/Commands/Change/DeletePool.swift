@@ -22,7 +22,7 @@ public struct DeletePool: Sendable {
             let remaining = try Self.spec(state.desired, without: pool)
             let run = PlanRun(
                 command: .deletePool(pool),
-                planners: [{ open, desired, _ in try await open.plan(desired, drain: drain) { try Planner.remove($0, pool: pool) } }],
+                planner: { stage in try await stage.plan { try Planner.remove($0, pool: pool) } },
                 desired: { try Self.spec($0.desired, without: pool) }, drain: drain)
             let result = try await context.execute(run, in: session, yes: yes, preview: preview).finalResult
             guard yes else { return result }

@@ -1,4 +1,5 @@
 public import ClusterModel
+import StateStore
 
 /// Loads images onto all current and future nodes. The store keeps the archives, and the spec lists the images.
 public struct LoadImages: Sendable {
@@ -38,17 +39,26 @@ public struct LoadImages: Sendable {
                 for archive in archives { try await imageStore.save(archive.file) }
             }
             let earlier = (try await session.known().desired.spec.images ?? []).filter(isEarlier).map(\.name).joined(separator: ", ")
-            let result = try await context.execute(run, in: session, yes: yes) { plan in
-                var plan = plan
-                if !replacing, !earlier.isEmpty { plan.warnings.append("machines keep \(earlier), too; --replace drops other tags") }
-                preview(plan)
-            }.finalResult
-            if yes {
+            func removeUnlistedArchives() async throws {
+                guard yes else { return }
                 let state = try await session.known()
                 let specs = [state.desired, try await AppliedSpec.read(for: state, in: context.store).cluster]
                 try await imageStore.removeAll(but: Set(specs.flatMap { $0.spec.images ?? [] }.map(\.sha256)))
             }
-            return result
+            let before = try await session.known().desired
+            do {
+                let result = try await context.execute(run, in: session, yes: yes) { plan in
+                    var plan = plan
+                    if !replacing, !earlier.isEmpty { plan.warnings.append("machines keep \(earlier), too; --replace drops other tags") }
+                    preview(plan)
+                }.finalResult
+                try await removeUnlistedArchives()
+                return result
+            } catch let error as SlipwayError where error.code == .refused {
+                // The review reads the archives, so they were saved first. A refused command leaves nothing behind.
+                if await session.state?.desired == before { try? await removeUnlistedArchives() }
+                throw error
+            }
         }
     }
 }

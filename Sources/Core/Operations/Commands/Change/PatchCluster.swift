@@ -24,10 +24,11 @@ public struct PatchCluster: Sendable {
         preview: @Sendable (Plan) -> Void
     ) async throws -> (result: OperationResult, skipsMachines: Bool) {
         var refusal: SlipwayError?
-        let planner: PlanRun.PlanMaker = { open, desired, _ in
-            let state = try await open.session.known()
+        let planner: PlanRun.PlanMaker = { stage in
+            let open = stage.open
+            let state = try await stage.state()
             let selected = try Self.select(pool: pool, machine: machine, in: state)
-            let seen = try await open.observe()
+            let seen = try await stage.observe()
             let interrupted = seen.cluster.nodes.filter {
                 $0.annotations[DesiredNode.cordonAnnotation]?.hasSuffix("-\(CommandKind.patch.name)") == true
                     && state.machines[$0.name] != nil
@@ -38,16 +39,16 @@ public struct PatchCluster: Sendable {
                     try await Self.check($0, facts: seen.hosts[$0]?.facts, state: state, clients: open.clients)
                 }
             }
-            var plan = try await open.plan(desired, drain: drain, observation: seen) {
+            var planned = try await stage.plan(seen: seen) {
                 let made = try Planner.patch(
                     $0, pending: Dictionary(uniqueKeysWithValues: zip(names, pending)), interrupted: Set(interrupted))
                 refusal = Self.refusal(of: made.skipped, in: state)
                 return made.plan
             }
-            plan.warnings += await Self.newerImages(for: selected, state: state, cloud: open.cloud)
-            return plan
+            planned.plan.warnings += await Self.newerImages(for: selected, state: state, cloud: open.cloud)
+            return planned
         }
-        let run = PlanRun(command: .patch, planners: [planner], drain: drain)
+        let run = PlanRun(command: .patch, planner: planner, drain: drain)
         let results: [OperationResult]
         if yes {
             results = try await context.execute(run, on: name, yes: true, preview: preview)

@@ -36,26 +36,23 @@ public struct RollCluster: Sendable {
         _ name: String, spec: Cluster? = nil, opensToWorld: Bool = false, options: Options = Options(), yes: Bool,
         preview: @Sendable (Plan) -> Void
     ) async throws -> OperationResult {
-        var changed: Set<String> = []
-        let run = PlanRun(
-            command: .roll(options.selection),
-            planners: [
-                { open, desired, before in
-                    if let before {
-                        changed.formUnion(
-                            before.isDeferred(by: .controlPlaneResize) ? before.targets(of: .resizeMachine) : before.changedInPlace)
-                    }
-                    return try await open.plan(desired, drain: options.drain) { [changed] input in
-                        // An earlier plan of this run may already have handled the selected machine.
-                        if before != nil, case .machine(let name) = options.selection,
-                            input.state.machines[name] == nil || changed.contains(name)
-                        {
-                            return try Planner.converge(input, intent: .roll)
-                        }
-                        return try Planner.roll(input, options.selection)
-                    }
+        let planner: PlanRun.PlanMaker = { stage in
+            let changed = stage.earlier.flatMap {
+                $0.isDeferred(by: .controlPlaneResize) ? $0.targets(of: .resizeMachine) : $0.changedInPlace
+            }
+            return try await stage.plan { input in
+                // An earlier plan of this run may already have handled the selected machine.
+                if !stage.earlier.isEmpty, case .machine(let name) = options.selection,
+                    input.state.machines[name] == nil || changed.contains(name)
+                {
+                    return try Planner.converge(input, intent: .roll)
                 }
-            ], desired: { try (spec ?? $0.desired).merged(with: $0.desired) }, drain: options.drain,
+                return try Planner.roll(input, options.selection)
+            }
+        }
+        let run = PlanRun(
+            command: .roll(options.selection), planner: planner, desired: { try (spec ?? $0.desired).merged(with: $0.desired) },
+            drain: options.drain,
             acceptedRisks: options.acceptedRisks.union(opensToWorld ? [.openToWorld] : []))
         return try await context.execute(run, on: name, spec: spec, yes: yes, preview: preview).finalResult
     }

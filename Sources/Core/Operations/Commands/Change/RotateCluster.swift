@@ -24,23 +24,20 @@ public struct RotateCluster: Sendable {
         return try await context.locked(name, "rotate") { session in
             var secrets = try await begin(kinds, in: session, yes: yes)
             guard yes else {
-                let results = try await update(with: secrets, in: session, drain: drain, yes: false, preview: preview)
+                let isRolling = try await session.known().rolling != nil && secrets.rotation?.restartsPods == true
+                let run = isRolling ? roll(with: secrets, drain: drain) : delivery(of: secrets, drain: drain)
+                let results = try await execute(run, in: session, yes: false, preview: preview)
                 if results.isEmpty { context.say("the machines have the keys of this stage; --yes continues the rotation") }
                 return results
             }
-            if secrets.rotation?.stage == .introduced {
-                let run = delivery(of: secrets, drain: drain, yes: false)
-                let target = try await RunTarget(of: run, in: session, context: context)
-                try await ClusterSession.open(context, target.session, place: target.state.place) { open in
-                    _ = try await Phases(run: run, open: open, desired: target.desired).checkLaterRoll()
-                }
-            }
             var results: [OperationResult] = []
             while secrets.rotation != nil {
-                try await refuseSilentWorkers(in: session)
-                // Save the keys before any machine gets them. A key that only a machine has can be lost, with everything it encrypted.
-                context.reportIfCreated(try await session.saveSecrets(secrets.encoded()))
-                results += try await execute(secrets, in: session, drain: drain, preview: preview)
+                do {
+                    try await refuseSilentWorkers(in: session)
+                    results += try await execute(secrets, in: session, drain: drain, preview: preview)
+                } catch let error as SlipwayError where error.code == .refused && !results.isEmpty {
+                    throw error.after("the machines have the new keys beside the old ones, and the rotation is stored as unfinished")
+                }
                 secrets = secrets.advanced(now: context.run.now())
             }
             context.reportIfCreated(try await session.saveSecrets(secrets.encoded()))
@@ -143,12 +140,12 @@ public struct RotateCluster: Sendable {
         _ secrets: ClusterSecrets, in session: any StateSession, drain: DrainOverrides, preview: @Sendable (Plan) -> Void
     ) async throws -> [OperationResult] {
         guard let rotation = secrets.rotation else { return [] }
-        let restartsPods = rotation.stage == .keysUsed && !rotation.kinds.isDisjoint(with: [.authorities, .serviceAccountKey])
+        let restartsPods = rotation.restartsPods
         var results: [OperationResult] = []
         // An interrupted roll resumes where it stopped. The work before it is already done.
         let isRolling = try await session.known().rolling != nil
         if !restartsPods || !isRolling {
-            results += try await update(with: secrets, in: session, drain: drain, yes: true, preview: preview)
+            results += try await execute(delivery(of: secrets, drain: drain), in: session, yes: true, preview: preview)
             let state = try await session.known()
             // Also in the second stage, where authorities that weren't valid yet may just have been replaced.
             if [.introduced, .keysUsed].contains(rotation.stage), rotation.kinds.contains(.authorities) {
@@ -160,16 +157,12 @@ public struct RotateCluster: Sendable {
         }
         if rotation.stage == .ended, rotation.kinds.contains(.authorities) { try await forgetPublished(secrets, in: session) }
         guard restartsPods else { return results }
-        let roll = PlanRun(
-            command: .rotateMachines,
-            planners: [
-                { open, desired, before in
-                    let plan = try await open.plan(desired, drain: drain) { try Planner.roll($0, .all) }
-                    // A pod keeps the CAs it read at startup for its lifetime, and its token for an hour.
-                    if !isRolling, before == nil { try await restartPods(leftBy: plan, drain, by: open) }
-                    return plan
-                }
-            ], drain: drain)
+        var roll = roll(with: secrets, drain: drain)
+        roll.prepare = { open, stage in
+            guard !isRolling else { return try await save(secrets, before: stage, by: open) }
+            // A pod keeps the CAs it read at startup for its lifetime, and its token for an hour.
+            try await restartPods(leftBy: stage.planned.plan, drain, by: open)
+        }
         results += try await context.execute(roll, in: session, yes: true, preview: preview)
         // The interrupted roll may have been a rolling-update --all, which rewrites no Secrets.
         if isRolling, rotation.kinds.contains(.encryptionKey) {
@@ -200,49 +193,61 @@ public struct RotateCluster: Sendable {
         }
     }
 
-    /// Installs this stage's secrets on all machines, one control plane node at a time.
-    private func update(
-        with secrets: ClusterSecrets, in session: any StateSession, drain: DrainOverrides, yes: Bool, preview: @Sendable (Plan) -> Void
-    ) async throws -> [OperationResult] {
-        try await context.execute(delivery(of: secrets, drain: drain, yes: yes), in: session, yes: yes) { plan in
-            if !plan.isEmpty || plan.forecast != nil { preview(plan) }
-        }.filter { !$0.plan.isEmpty }
+    /// Leaves out the plans that have nothing to do.
+    private func execute(_ run: PlanRun, in session: any StateSession, yes: Bool, preview: @Sendable (Plan) -> Void) async throws
+        -> [OperationResult]
+    {
+        func hasWork(_ plan: Plan) -> Bool { !plan.isEmpty || plan.forecast?.steps != nil }
+        let results = try await context.execute(run, in: session, yes: yes) { if hasWork($0) { preview($0) } }
+        return results.filter { hasWork($0.plan) }
     }
 
-    private func delivery(of secrets: ClusterSecrets, drain: DrainOverrides, yes: Bool) -> PlanRun {
-        var run = PlanRun(
-            command: .rotateKeys,
-            planners: [
-                { open, desired, _ in
-                    await open.secretsCache.assume(secrets)
-                    var plan = try await open.plan(desired, intent: .update, drain: drain)
-                    if let warning = secrets.warning(onCopiesOf: desired) { plan.warnings.append("\(warning)") }
-                    if let note = secrets.rotation?.note { plan.notes = ["\(note)"] + (plan.notes ?? []) }
-                    // From this stage on, an outdated copy of the store can't log in, so only this tag reveals it. Before the first stage
-                    // there may be no network to tag.
-                    if yes, secrets.rotation?.stage == .ended {
-                        try await open.cloud.tagNetwork(try await open.session.known().identity, tags: [Tag.secrets: "\(secrets.mark)"])
-                    }
-                    return plan
-                }
-            ], drain: drain)
-        if let rotation = secrets.rotation, rotation.stage != .ended, !rotation.kinds.isDisjoint(with: [.authorities, .serviceAccountKey]) {
-            run.laterRoll = .separateRun(.rotateMachines) { open, desired, _ in
-                // The first stage abandons any earlier roll of all machines.
-                try await open.plan(desired, drain: drain) {
-                    try Planner.roll($0, rotation.stage == .introduced ? .upTo($0.state.highWater) : .all)
-                }
+    private func roll(with secrets: ClusterSecrets, drain: DrainOverrides) -> PlanRun {
+        let planner: PlanRun.PlanMaker = { stage in
+            await stage.open.secretsCache.assume(secrets)
+            return try await stage.plan { try Planner.roll($0, .all) }
+        }
+        var run = PlanRun(command: .rotateMachines, planner: planner, drain: drain)
+        run.unplanned = [Self.laterStages]
+        return run
+    }
+
+    /// Installs this stage's secrets on all machines, one control plane node at a time.
+    private func delivery(of secrets: ClusterSecrets, drain: DrainOverrides) -> PlanRun {
+        let planner: PlanRun.PlanMaker = { stage in
+            await stage.open.secretsCache.assume(secrets)
+            var planned = try await stage.plan(intent: .update)
+            if let warning = secrets.warning(onCopiesOf: stage.desired) { planned.plan.warnings.append("\(warning)") }
+            if let note = secrets.rotation?.note { planned.plan.notes = ["\(note)"] + (planned.plan.notes ?? []) }
+            return planned
+        }
+        var run = PlanRun(command: .rotateKeys, planner: planner, drain: drain)
+        run.prepare = { open, stage in try await save(secrets, before: stage, by: open) }
+        if let rotation = secrets.rotation, rotation.stage != .ended {
+            run.unplanned = [Self.laterStages]
+            if rotation.replacesMachines {
+                run.laterRun = Stages.Stage(planner: roll(with: secrets, drain: drain).planner, command: .rotateMachines)
             }
         }
         if secrets.hasRetiredExpiredCAs(now: context.run.now()) {
-            run.planners.insert(
-                { open, desired, _ in
-                    await open.secretsCache.assume(secrets)
-                    return try await open.plan(desired) { try Planner.rest($0) }
-                }, at: 0)
+            run.opening = { stage in
+                await stage.open.secretsCache.assume(secrets)
+                return try await stage.plan(Planner.rest)
+            }
         }
         return run
     }
+
+    /// Saves the keys before any machine gets them. A key that only a machine has can be lost, with everything it encrypted.
+    private func save(_ secrets: ClusterSecrets, before stage: ReviewedStage, by open: ClusterSession) async throws {
+        context.reportIfCreated(try await open.session.saveSecrets(secrets.encoded()))
+        // From this stage on, an outdated copy of the store can't log in, so only this tag reveals it. Before the first stage there may be
+        // no network to tag.
+        guard secrets.rotation?.stage == .ended else { return }
+        try await open.cloud.tagNetwork(stage.planned.state.identity, tags: [Tag.secrets: "\(secrets.mark)"])
+    }
+
+    private static let laterStages = "the rotation's later stages give every machine new files again"
 
     private static let tokens = "/api/v1/secrets?fieldSelector=type=kubernetes.io/service-account-token"
     private static let authorities = "/api/v1/configmaps?fieldSelector=metadata.name=kube-root-ca.crt"
@@ -284,6 +289,12 @@ extension ClusterSpec {
 }
 
 extension KeyRotation {
+    /// Whether pods hold a key that changes, so that the rotation has to replace their machines.
+    fileprivate var replacesMachines: Bool { !kinds.isDisjoint(with: [.authorities, .serviceAccountKey]) }
+
+    /// Whether that happens in this stage.
+    fileprivate var restartsPods: Bool { stage == .keysUsed && replacesMachines }
+
     /// Says what the rotation replaces, which the steps of its first plan don't show. Nil in later stages.
     fileprivate var note: String? {
         guard stage == .introduced else { return nil }

@@ -10,7 +10,7 @@ public struct StartCluster: Sendable {
     /// - Throws: `.notFound`; `.failed` if the cluster was never created; any error from planning or the run.
     public func callAsFunction(_ name: String, yes: Bool, preview: @Sendable (Plan) -> Void) async throws -> OperationResult {
         let run = PlanRun(
-            command: .start, planners: [{ open, desired, _ in try await open.plan(desired) { try Planner.start($0) } }],
+            command: .start, planner: { try await $0.plan(Planner.start) },
             desired: StartCluster.stored)
         return try await context.execute(run, on: name, yes: yes, preview: preview).finalResult
     }

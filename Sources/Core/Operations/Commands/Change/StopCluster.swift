@@ -9,15 +9,18 @@ public struct StopCluster: Sendable {
 
     /// - Throws: `.notFound`; any error from planning or the run.
     public func callAsFunction(_ name: String, yes: Bool, preview: @Sendable (Plan) -> Void) async throws -> OperationResult {
-        let planner: PlanRun.PlanMaker = { open, _, _ in
-            let (state, seen) = (try await open.session.known(), try await open.observe())
+        var run = PlanRun(command: .stop) { stage in
+            let state = try await stage.state()
+            let seen = try await stage.observe()
             let plan = try Planner.stop(state, observation: seen)
-            if yes, !plan.isEmpty {
-                let isResumed = seen.cloud.machines.contains { $0.status == .stopped }
-                try await open.note(.stopping(running: seen.runningApplications ?? [], isResumed: isResumed))
-            }
-            return plan
+            return Planned(plan: plan, desired: stage.desired, state: state, seen: seen, facts: seen, drain: stage.drain)
         }
-        return try await context.execute(PlanRun(command: .stop, planners: [planner]), on: name, yes: yes, preview: preview).finalResult
+        run.prepare = { open, stage in
+            guard !stage.planned.plan.isEmpty else { return }
+            let seen = stage.planned.seen
+            let isResumed = seen.cloud.machines.contains { $0.status == .stopped }
+            try await open.note(.stopping(running: seen.runningApplications ?? [], isResumed: isResumed))
+        }
+        return try await context.execute(run, on: name, yes: yes, preview: preview).finalResult
     }
 }

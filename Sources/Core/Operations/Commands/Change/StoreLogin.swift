@@ -1,4 +1,5 @@
 public import ClusterModel
+import Drivers
 import PKI
 import StateStore
 
@@ -58,16 +59,24 @@ public struct StoreLogin: Sendable {
         let change: (String?) -> String? = { login == nil ? $0.map { _ in RegistrySpec.noLogin } : id }
         let amendment = Amendment(edit: { try edit(&$0.spec, change) }, copy: copy)
         return try await context.locked(name, operation) { session in
-            // A spec that can't take the login is refused before the login is saved.
+            // A spec that can't take the login is the first thing to report.
             var stored = try await session.known().desired
             try amendment.edit(&stored)
-            if yes, let login { try await save(login, named: id, in: session) }
-            return try await context.execute(PlanRun(amendment), in: session, yes: yes, preview: preview).finalResult
+            var run = PlanRun(amendment)
+            if yes, let login {
+                let secrets = try await secrets(adding: login, named: id, in: session)
+                // The login is saved before the spec refers to it, and only once nothing refuses the command.
+                run.prepare = { open, _ in
+                    _ = try await session.saveSecrets(secrets.encoded())
+                    await open.secretsCache.assume(secrets)
+                }
+            }
+            return try await context.execute(run, in: session, yes: yes, preview: preview).finalResult
         }
     }
 
-    /// Saves the login before the spec refers to it. The spec's current logins stay until the machines have the new one.
-    private func save(_ login: Secret, named id: String, in session: any StateSession) async throws {
+    /// Returns the secrets with the login. The spec's current logins stay until the machines have the new one.
+    private func secrets(adding login: Secret, named id: String, in session: any StateSession) async throws -> ClusterSecrets {
         let state = try await session.known()
         guard let secrets = try await session.secretsIfCreated(doing: "saving the login") else {
             throw SlipwayError(
@@ -76,6 +85,6 @@ public struct StoreLogin: Sendable {
         }
         let specs = [state.desired.spec, try await AppliedSpec.read(for: state, in: context.store).cluster.spec]
         let kept = Set(specs.flatMap { $0.registries ?? [] }.compactMap(\.login) + specs.compactMap { $0.backups?.login })
-        _ = try await session.saveSecrets(try ClusterSecrets(decoding: secrets).adding(login, named: id, keeping: kept).encoded())
+        return try ClusterSecrets(decoding: secrets).adding(login, named: id, keeping: kept)
     }
 }

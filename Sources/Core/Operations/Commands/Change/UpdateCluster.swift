@@ -16,18 +16,19 @@ public struct UpdateCluster: Sendable {
         _ name: String, spec: Cluster? = nil, opensToWorld: Bool = false, yes: Bool, drain: DrainOverrides = DrainOverrides(),
         preview: @Sendable (Plan) -> Void
     ) async throws -> OperationResult {
-        let planner: PlanRun.PlanMaker = { open, desired, _ in
-            var plan = try await open.plan(desired, intent: .update, drain: drain)
+        let planner: PlanRun.PlanMaker = { stage in
+            var planned = try await stage.plan(intent: .update)
             // An update can't fix CAs that are expired or not yet valid, so warn about them.
-            let (secrets, now) = (try await open.secretsCache.existing(), open.context.run.now())
+            let secrets = try await stage.open.secretsCache.existing()
+            let now = context.run.now()
             let end =
-                CertificateRenewal.start(ofCAs: secrets?.latestCAStart, of: try await open.session.known(), now: now)
-                ?? CertificateRenewal.end(ofCAs: secrets?.caExpiry, of: desired.name, now: now)
-            if let end { plan.warnings.append("\(end.cause): \(end.command)") }
-            return plan
+                CertificateRenewal.start(ofCAs: secrets?.latestCAStart, of: planned.state, now: now)
+                ?? CertificateRenewal.end(ofCAs: secrets?.caExpiry, of: name, now: now)
+            if let end { planned.plan.warnings.append("\(end.cause): \(end.command)") }
+            return planned
         }
         let run = PlanRun(
-            command: .update, planners: [planner], desired: { try (spec ?? $0.desired).merged(with: $0.desired) }, drain: drain,
+            command: .update, planner: planner, desired: { try (spec ?? $0.desired).merged(with: $0.desired) }, drain: drain,
             acceptedRisks: opensToWorld ? [.openToWorld] : [])
         return try await context.execute(run, on: name, spec: spec, yes: yes, preview: preview).finalResult
     }

@@ -50,10 +50,7 @@ public struct UpgradeCluster: Sendable {
             }
             var run = PlanRun(
                 command: .upgrade,
-                planners: [
-                    { open, desired, _ in try await open.plan(desired, intent: .update, drain: options.drain).withoutRollAdvice },
-                    { open, desired, _ in try await open.plan(desired, drain: options.drain) { try Planner.roll($0, .differing) } },
-                ],
+                planner: { try await $0.plan(Planner.reconcile) },
                 desired: { [seen = state.desired.spec.kubernetesVersion] state in
                     var desired = state.desired
                     // The upgrade path was computed before the lock was taken.
@@ -65,9 +62,13 @@ public struct UpgradeCluster: Sendable {
                     desired.spec.kubernetesVersion = version
                     if let assets = options.assets { desired.spec.assets.source = assets }
                     return desired
-                }, drain: options.drain, acceptedRisks: options.breaksClients ? [.breakClients] : [], laterRoll: .lastPhase)
+                }, drain: options.drain, acceptedRisks: options.breaksClients ? [.breakClients] : [])
             run.unplanned = versions.dropFirst(index + 1).map { "the upgrade to \($0) rolls every machine again, including the new ones" }
-            results += try await context.execute(run, on: name, yes: yes, preview: preview)
+            do {
+                results += try await context.execute(run, on: name, yes: yes, preview: preview)
+            } catch let error as SlipwayError where error.code == .refused && index > 0 {
+                throw error.after("the upgrade to \(versions[index - 1])")
+            }
             // Later upgrades depend on the result of this one, so they can't be previewed.
             guard yes else { break }
         }

@@ -32,6 +32,8 @@ public struct Inspect: Sendable {
         public var keeper: KeeperSummary?
         /// True if its last run was a stop that succeeded, and otherwise nil.
         public var isStopped: Bool?
+        /// True if its last run was a create that hasn't succeeded, and otherwise nil.
+        public var isUnfinished: Bool?
     }
 
     public struct KeeperSummary: Codable, Sendable, Equatable {
@@ -49,7 +51,7 @@ public struct Inspect: Sendable {
         for name in try await context.store.clusters() {
             do {
                 let (state, status) = try await KeeperFiles(name, in: context.store).status { try await context.store.readState(name) }
-                if let state { all.append(await markingIfStopped(summary(state, keeper: status))) }
+                if let state { all.append(await addingLastRun(summary(state, keeper: status))) }
             } catch let error as SlipwayError {
                 all.append(
                     ClusterSummary(
@@ -62,18 +64,21 @@ public struct Inspect: Sendable {
 
     public func cluster(_ name: String) async throws -> ClusterSummary {
         let (state, status) = try await KeeperFiles(name, in: context.store).status { try await context.recoveredState(of: name) }
-        return await markingIfStopped(summary(state, keeper: status))
+        return await addingLastRun(summary(state, keeper: status))
     }
 
-    /// Sets `isStopped` from the run logs, because listing clusters must work without access to their clouds.
-    private func markingIfStopped(_ cluster: ClusterSummary) async -> ClusterSummary {
+    /// Sets `isStopped` and `isUnfinished` from the run logs, because listing clusters must work without access to their clouds.
+    private func addingLastRun(_ cluster: ClusterSummary) async -> ClusterSummary {
+        let stop = CommandKind.stop.name
+        let create = CommandKind.create(isNew: true).name
         guard cluster.phase == "created", let id = try? await context.store.runs(cluster.name).last,
-            id.hasSuffix("-\(CommandKind.stop.name)"),
-            let stop = try? await context.summaries(ofRuns: [id], of: cluster.name).last, stop.outcome == .succeeded
+            id.hasSuffix("-\(stop)") || id.hasSuffix("-\(create)"),
+            let last = try? await context.summaries(ofRuns: [id], of: cluster.name).last
         else { return cluster }
-        var stopped = cluster
-        stopped.isStopped = true
-        return stopped
+        var marked = cluster
+        if last.command == stop, last.outcome == .succeeded { marked.isStopped = true }
+        if last.command == create, last.outcome != .succeeded { marked.isUnfinished = true }
+        return marked
     }
 
     public func spec(_ name: String) async throws -> Cluster { try await context.recoveredState(of: name).desired }

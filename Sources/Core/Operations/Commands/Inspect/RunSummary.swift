@@ -88,7 +88,7 @@ extension RunExcerpt {
 }
 
 extension RunID {
-    /// Returns the command in a run id, without the phase that some commands append.
+    /// Returns the command in a run id, without the suffix of a cleanup or of an earlier release's phase.
     fileprivate static func command(of id: String) -> String {
         let operation = id.drop { $0 != "-" }.dropFirst()
         let roll = CommandKind.roll(.all).name

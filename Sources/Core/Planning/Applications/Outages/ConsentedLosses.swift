@@ -55,7 +55,7 @@ public struct ConsentedLosses {
         }
     }
 
-    /// The volumes that go with their machines, in the plan or in the later phases that it forecasts.
+    /// The volumes that go with their machines, in the plan or in the later stages that it forecasts.
     private var deletedVolumes: [BoundVolume] {
         let later = Set((plan.forecast?.disruptions ?? []).filter { $0.actions.contains(.deleteMachine) }.map(\.machine))
         return Planner.deletedVolumes(plan, seen: seen, later: later)

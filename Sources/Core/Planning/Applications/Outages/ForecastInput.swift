@@ -17,7 +17,7 @@ public struct ForecastInput: Sendable {
     private(set) var pinned: Set<Application> = []
     /// The rollout policies of the applications whose controllers were read.
     private(set) var policies: [Application: RolloutPolicy] = [:]
-    /// The machines that are down, and that an earlier phase brings back.
+    /// The machines that are down, and that an earlier stage brings back.
     var returning: Set<String> = []
 
     /// - Parameter spec: the spec that the plan leads to.

@@ -3,6 +3,8 @@ public import ClusterModel
 /// Describes the effects of removing machines: which pods move, what blocks them, what would be lost and how long it may take.
 struct RollForecast {
     private(set) var warnings: [Advice] = []
+    /// The texts of the warnings that announce downtime or a loss of data.
+    private(set) var losses: Set<String> = []
     private(set) var notes: [Advice] = []
     private(set) var turns: [MachineTurn] = []
     /// The owners whose long grace period has been mentioned.
@@ -39,9 +41,14 @@ struct RollForecast {
                 (pod.claims ?? []).contains { claims.contains("\(pod.namespace)/\($0)") }
             }
             for pod in bound.map(\.title).sorted() {
-                warnings.append("pod \(pod) is down until \(name) is back, because no other node can mount its volume")
+                warnOfLoss("pod \(pod) is down until \(name) is back, because no other node can mount its volume")
             }
         }
+    }
+
+    private mutating func warnOfLoss(_ warning: Advice) {
+        warnings.append(warning)
+        losses.insert(warning.text)
     }
 
     /// Warns about volumes that no machine can mount once the plan is applied.
@@ -62,7 +69,7 @@ struct RollForecast {
             let users = pods.isEmpty ? "" : "; \(pods.sorted().joined(separator: ", ")) cannot start elsewhere"
             let claim = "the volume of claim \(volume.namespace)/\(volume.claim)"
             if let folder = volume.folder, input.hostCondition(of: folder.node) == .wiped {
-                warnings.append(
+                warnOfLoss(
                     "\(claim) was on the host of \(folder.node), which was reinstalled or cleaned; unless \(TerminalText.clean(folder.path)) "
                         + "has the data when the host joins again, its pod waits: \(input.state.remedy(for: folder))")
                 continue
@@ -75,7 +82,7 @@ struct RollForecast {
                 volume.followsHost == true
                 ? "stays on the host, unavailable unless the host joins again" : "stays on the host, where you must erase it yourself"
             let fate = input.usesExistingHosts ? onHost : "is deleted with the machine"
-            warnings.append(
+            warnOfLoss(
                 volume.isOfMachine
                     ? "\(claim) is on \(volume.nodes.joined(separator: ", ")) itself, and its data \(fate)\(users)"
                     : "\(claim) stays in zone \(Set(zones).sorted().joined(separator: ", ")), where no machine is left\(users)")
@@ -122,8 +129,7 @@ struct RollForecast {
             let more = drains == 0 ? "" : ", and \(TerminalText.counted(drains, "more drain"))"
             let longest = Seconds((turns + drains) * input.drain.options(spec).timeout.value)
             notes.append(
-                "time: \(TerminalText.counted(turns, "turn"))\(more); "
-                    + "drains alone may take up to \(longest)")
+                "pool \(changeSet.pool) takes \(TerminalText.counted(turns, "round")) of drains\(more), which may last up to \(longest)")
         }
         if !changeSet.waiting.isEmpty {
             warnings.append(
@@ -206,7 +212,7 @@ struct RollForecast {
         if let first = changeSet.changes.first {
             let names = changeSet.changes.map(\.machine.entry.name).joined(separator: ", ")
             if changeSet.kept.count == 1 {
-                warnings.append("\(names): \(first.machine.reason), changed in place; \(Self.downtime)")
+                warnOfLoss("\(names): \(first.machine.reason), changed in place; \(Self.downtime)")
             } else {
                 notes.append("control plane: \(names) changed in place, one after the other; \(first.machine.reason)")
             }
@@ -243,16 +249,18 @@ struct RollForecast {
             case .refuse(let why, let flag) where pod.belongsToJob:
                 warnings.append(
                     "pod \(pod.title) on \(node): \(why); without \(flag), the drain waits up to \(options.timeout) for its Job")
-            case .refuse(let why, let flag): warnings.append("pod \(pod.title) on \(node): \(why); the drain needs \(flag)")
+            case .refuse(let why, let flag): warnOfLoss("pod \(pod.title) on \(node): \(why); the drain needs \(flag)")
             }
         }
         let jobs = Set(moving.filter { !$0.isEnding && $0.belongsToJob }.map { "\($0.namespace)/\($0.controller?.name ?? "")" })
         for job in jobs.sorted() {
-            warnings.append("Job \(job) loses its pod on \(node), and fails if that exceeds its backoffLimit")
+            warnOfLoss("Job \(job) loses its pod on \(node), and fails if that exceeds its backoffLimit")
         }
         // On a node that isn't ready, the drain doesn't give up on a slow pod.
         guard input.seen.nodes[node]?.isReady == true else { return }
-        if let slow = moving.max(by: { $0.gracePeriod.value < $1.gracePeriod.value }), slow.gracePeriod.value > options.timeout.value,
+        // A pod that needs a flag is evicted too, once the user has given it.
+        let leaving = pods.filter { !$0.isFinished && DrainVerdict($0, options: options) != .leave }
+        if let slow = leaving.max(by: { $0.gracePeriod.value < $1.gracePeriod.value }), slow.gracePeriod.value > options.timeout.value,
             options.isForced != true, slowOwners.insert(slow.application?.description ?? slow.title).inserted
         {
             warnings.append(
@@ -314,7 +322,7 @@ extension Planner {
     }
 
     /// Returns the volumes that the plan deletes with their machines. Omits those of already lost machines.
-    /// - Parameter later: machines that later phases of the same command delete.
+    /// - Parameter later: machines that later stages of the same command delete.
     static func deletedVolumes(_ plan: Plan, seen: Observation, later: Set<String> = []) -> [BoundVolume] {
         guard let volumes = seen.cluster.workload?.boundVolumes else { return [] }
         let going = plan.targets(of: .deleteMachine).intersection(seen.machines { $0.power != .absent }).union(later)

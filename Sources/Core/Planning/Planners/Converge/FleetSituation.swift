@@ -7,7 +7,7 @@ final class FleetSituation {
     let spec: ClusterSpec
     let version: KubernetesVersion
     let controlPlane: [MachineSituation]
-    /// The workers, apart from those on hosts that don't respond.
+    /// The workers, apart from those on hosts that don't respond and those that get no repair.
     let workers: [MachineSituation]
     /// The control plane machines, and then the workers.
     let all: [MachineSituation]
@@ -35,7 +35,7 @@ final class FleetSituation {
         (self.input, self.spec, self.version) = (input, spec, version)
         let machines = fleet.machines.map { MachineSituation($0, input: input) }
         controlPlane = machines.filter { $0.design.role == .controlPlane }
-        workers = machines.filter { $0.design.role == .worker && !$0.isSilentWorker }
+        workers = machines.filter { $0.design.role == .worker && !$0.isSilentWorker && !input.unrepaired.contains($0.design.name) }
         silentWorkers = machines.filter(\.isSilentWorker)
         all = controlPlane + workers
         situations = all.keyed(by: \.design.name)

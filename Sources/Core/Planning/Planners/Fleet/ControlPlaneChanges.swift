@@ -71,7 +71,7 @@ struct ControlPlaneChanges {
         for victim in unlisted + Self.surplus(of: listed, context) {
             // No member can leave without a quorum. A stopped one may be needed for it, so start it first.
             let isStopped = input.seen.machines[victim.name]?.status == .stopped
-            guard !isStopped || context.members != nil else { continue }
+            guard !isStopped || context.members != nil || !ControlPlaneRules.mark(input).isInitialised else { continue }
             left.removeAll { $0.name == victim.name }
             let reason: Reason =
                 context.isUnlisted(victim)
@@ -182,7 +182,8 @@ struct ControlPlaneChanges {
             swaps.append(Swap(old: old, new: design, style: .surge))
             ranges.release(entry.podCIDR, by: .replaced)
             // Its repair may never succeed, so its replacement must not wait for that.
-            if !old.isReached || MachineSituation(entry.design, input: input).isBroken { kept.removeAll { $0.name == entry.name } }
+            let isDegraded = old.condition.isBroken || old.condition.runsPods && old.condition.awaitsRepair
+            if !old.isReached || isDegraded { kept.removeAll { $0.name == entry.name } }
         }
     }
 
@@ -232,11 +233,11 @@ struct ControlPlaneChanges {
         var victims: [MachineEntry] = []
         while left.count > max(1, spec.count) {
             let perZone = Dictionary(grouping: left, by: \.zone).mapValues(\.count)
-            func rank(_ entry: MachineEntry) -> (Int, Int, Int, Int, Int) {
+            func rank(_ entry: MachineEntry) -> (Int, Int, Int, Int, Int, Int) {
                 let isCreated = entry.providerID != nil || input.seen.machines[entry.name] != nil
                 let differs = scope.reason(entry, differs: context.difference(entry)) != nil
                 return (
-                    dead.contains(entry.name) ? 0 : 1,
+                    dead.contains(entry.name) ? 0 : 1, input.protected.contains(entry.name) ? 1 : 0,
                     Outdated.surplusRank(isCreated: isCreated, differs: differs, scope: scope), spec.zones.contains(entry.zone) ? 1 : 0,
                     -(perZone[entry.zone] ?? 0), entry.ordinal
                 )

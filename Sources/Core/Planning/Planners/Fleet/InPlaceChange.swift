@@ -22,7 +22,8 @@ struct InPlaceChange {
         self.machine = machine
         self.instanceType = instanceType == entry.instanceType ? nil : instanceType
         // Some binaries may be from another release, so nothing may start until all are installed.
-        let isUnfinished = entry.isUpgrading == true || input.seen.nodes[entry.name] == nil
+        let lacksNode = input.knowsWorkload && input.seen.nodes[entry.name] == nil
+        let isUnfinished = entry.isUpgrading == true || lacksNode
         turn =
             if machine.method == .unlist {
                 .afterStart

@@ -48,6 +48,9 @@ struct MachineAllocator {
     /// The number of machines that can still be added. A host that moves to this pool isn't free until its old machine is deleted.
     var room: Int { hosts?.count ?? .max }
 
+    /// Offers a host to the machines that are planned after this call.
+    mutating func release(_ host: HostSpec) { hosts?.append(host) }
+
     /// Returns the zone for a machine's replacement: the same one, or nil for the emptiest. The replacement moves if the zone is no longer
     /// in the spec, or if moving balances the zones and no volume ties its pods to the old one.
     mutating func zone(replacing machine: MachineEntry, input: PlanningInput) -> String? {

@@ -278,6 +278,7 @@ struct PoolChanges {
             if style == .surge { ranges.release(member.entry.podCIDR, by: .replaced) }
             design.replaces = member.entry.name
             swaps.append(Swap(old: member.retirement(reason), new: design, style: style))
+            if input.reusesReleasedHosts, let host = member.entry.host { names.release(host) }
         }
         // A selected machine that is waiting for a spare doesn't prove that new machines work.
         needsCanary = !members.contains { $0.isHealthy && $0.outdated == nil && !rolled.contains($0.entry.name) }
@@ -315,7 +316,7 @@ struct PoolChanges {
     /// Chooses the surplus machines. First come those never created and those that are outdated or selected (`Outdated.surplusRank`), since
     /// their replacements may be the surplus. Next are those out of service, then the one with the fewest pods in the fullest zone. Ties go
     /// to the newest, or the oldest when all are rolled. A machine with a local volume comes last, or last within its rank in a rolling
-    /// update, which replaces it anyway.
+    /// update, which replaces it anyway. A protected machine comes after all others.
     private static func surplus(of members: [Member], count: Int, scope: ChangeScope) -> [Member] {
         guard members.count > count else { return [] }
         let isOfAll = if case .roll(.upTo) = scope { true } else { false }
@@ -324,8 +325,9 @@ struct PoolChanges {
             let order = Outdated.surplusRank(
                 isCreated: member.isCreated, differs: scope.reason(member.entry, differs: member.outdated) != nil, scope: scope)
             let volume = member.hasVolume ? 1 : 0
+            let first = member.isProtected ? Int.max : isRoll ? order : volume
             return (
-                isRoll ? order : volume, isRoll ? volume : order, member.serves && !member.isFailing ? 1 : 0,
+                first, isRoll ? volume : order, member.serves && !member.isFailing ? 1 : 0,
                 -size, member.pods, isOfAll ? member.entry.ordinal : -member.entry.ordinal
             )
         }
@@ -361,6 +363,7 @@ private final class Member {
     let pods: Int
     /// Whether a persistent volume is on the machine's disk.
     let hasVolume: Bool
+    let isProtected: Bool
 
     init(_ entry: MachineEntry, spec: PoolSpec?, input: PlanningInput) {
         self.entry = entry
@@ -370,6 +373,7 @@ private final class Member {
         isHealthy = situation.willTakePods
         pods = input.seen.pods[entry.name]?.count { DrainVerdict($0, options: DrainOptions()) != .leave } ?? 0
         hasVolume = input.seen.volumeMachines.contains(entry.name)
+        isProtected = input.protected.contains(entry.name)
         outdated = spec.flatMap { Outdated.reason(entry, $0, input.desired.spec, acceptingFallback: $0.fallsBack(from: input.fullZones)) }
     }
 

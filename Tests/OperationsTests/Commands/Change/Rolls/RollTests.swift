@@ -361,8 +361,7 @@ import Testing
             harness.simulator.machine(going) { $0.hangs = true }
             if isAPIAway { harness.simulator.machine(Harness.controlPlaneNode) { $0.services[.apiserver] = "failed" } }
             harness.simulator.changes.clear()
-            // Without the API, the removal can't be planned yet. The first run repairs the API and fails on the login.
-            if isAPIAway { await #expect(throws: RunFailure.self) { try await harness.update(RollTests.spec(2)) } }
+            // Without the API, the first stage repairs that, and doesn't wait for the worker.
             _ = try await harness.update(RollTests.spec(2))
             let changes = harness.simulator.changes.all
             let cordon = try #require(changes.firstIndex { $0.hasPrefix("api patch node \(going)") }, "\(changes)")
@@ -498,7 +497,7 @@ import Testing
             harness.simulator.with { $0.machines["demo-nodes-a-2"] = nil }
             #expect(try await !harness.validate().isEmpty)
             let results = try await ReconcileCluster(harness.context)("demo", yes: true) { _ in }
-            #expect(results.map(\.plan.intent) == [.repair])
+            #expect(results.map(\.plan.intent) == [.update])
             #expect(try await harness.state().machines["demo-nodes-a-2"] == nil)
             #expect(try await harness.state().machines["demo-nodes-a-4"] != nil)
             #expect(try await harness.validate() == [:])
@@ -507,7 +506,7 @@ import Testing
         }
     }
 
-    @Test func reconcileRepairsThenUpdatesThenRolls() async throws {
+    @Test func reconcileRepairsUpdatesAndRollsInOnePlan() async throws {
         try await withCluster { harness in
             harness.simulator.with { $0.machines["demo-nodes-a-2"] = nil }
             var wanted = RollTests.spec(type: "local.medium")
@@ -515,9 +514,9 @@ import Testing
             _ = try await ReplaceSpec(harness.context)(wanted)
             let shown = Mutex<[Plan.Intent]>([])
             _ = try await ReconcileCluster(harness.context)("demo", yes: false) { plan in shown.withLock { $0.append(plan.intent) } }
-            #expect(shown.withLock { $0 } == [.repair], "the roll depends on the repair, so it is only forecast")
+            #expect(shown.withLock { $0 } == [.roll])
             let results = try await ReconcileCluster(harness.context)("demo", yes: true) { _ in }
-            #expect(results.map(\.plan.intent) == [.repair, .update, .roll])
+            #expect(results.map(\.plan.intent) == [.roll])
             #expect(try await harness.state().machines.values.allSatisfy { $0.pool != "nodes" || $0.instanceType == "local.medium" })
             #expect(try await harness.validate() == [:])
         }

@@ -39,6 +39,20 @@ import Testing
         _ = try await RollCluster(harness.context)("demo", spec: spec, options: options, yes: true) { _ in }
     }
 
+    /// The prediction plans all remaining hosts at once, so that its cost doesn't grow with their square.
+    @Test func previewHasEveryReplacementThatTheRunMakes() async throws {
+        try await Self.hosts.copy { harness in
+            try await harness.update(Self.cluster(on: [11, 12, 13, 14, 15], count: 4))
+            let options = RollCluster.Options(selection: .every(of: .pool("nodes")))
+            let preview = try await RollCluster(harness.context)("demo", options: options, yes: false) { _ in }.plan
+            let old = (1...4).map { "demo-nodes-a-\($0)" }
+            #expect(preview.newMachines.count == 1 && preview.forecast?.unknown == [])
+            #expect(preview.limits?.creates == ["nodes": 4] && preview.limits?.deletes == old)
+            let result = try await RollCluster(harness.context)("demo", options: options, yes: true) { _ in }
+            #expect(result.machines.created.count == 4 && result.machines.deleted == old)
+        }
+    }
+
     private func reconcile(_ harness: Harness) async throws -> [Plan] {
         try await ReconcileCluster(harness.context)("demo", yes: true) { _ in }.map(\.plan)
     }

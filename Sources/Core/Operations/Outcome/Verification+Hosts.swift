@@ -3,7 +3,7 @@ import Drivers
 import Planning
 
 /// Reports a changed API address, for existing clusters on the user's hosts.
-extension Phases {
+extension Verification {
     private func stateOnHosts() async throws -> ClusterState? {
         guard open.cloud.provider.traits.usesExistingHosts else { return nil }
         let state = try await open.session.known()
@@ -12,7 +12,7 @@ extension Phases {
 
     /// Returns the API's URL in the kubeconfigs that are exported now, or nil if the command can't change it.
     func exportedAPIURL() async throws -> String? {
-        guard run.command.appliesSpec, let state = try await stateOnHosts() else { return nil }
+        guard command.appliesSpec, let state = try await stateOnHosts() else { return nil }
         return state.showing(try await AppliedSpec.read(for: state, in: open.context.store).cluster).apiURL
     }
 
@@ -24,15 +24,15 @@ extension Phases {
 }
 
 /// Keeps the records of the user's hosts.
-extension Phases {
+extension Verification {
     /// Gives each host its mark, and the control plane a copy of the records. Neither affects the cluster, so no plan shows them, and a
     /// plan that an older Slipway saved stays valid.
-    func recordHosts() async throws {
+    func recordHosts(seen: Observation) async throws {
         let state = try await open.session.known()
         guard open.cloud.provider.traits.listsHosts, state.etcd.isInitialised else { return }
-        if run.command.appliesSpec { try await open.cloud.services.existingHosts?.markHosts(of: state.identity) }
+        if command.appliesSpec { try await open.cloud.services.existingHosts?.markHosts(of: state.identity) }
         let records = try HostRecord.tag(of: state)
-        guard await open.memory.observation?.cloud.network?.tags[Tag.hosts] != records else { return }
+        guard seen.cloud.network?.tags[Tag.hosts] != records else { return }
         do {
             try await open.cloud.tagNetwork(state.identity, tags: [Tag.hosts: records])
         } catch let error as SlipwayError where error.code != .tryAgain {
@@ -40,10 +40,10 @@ extension Phases {
         }
     }
 
-    func reportLastingWarnings() async throws {
+    func reportLastingWarnings(seen: Observation) async throws {
         let lasting = LastingWarnings(
             state: try await open.session.known(), spec: desired.spec, secrets: try await open.secretsCache.existing(),
-            conditions: await open.memory.observation?.cloud.hostConditions, context: open.context)
+            conditions: seen.cloud.hostConditions, context: open.context)
         for warning in try await lasting.all() { open.context.say("warning: \(warning.cause); \(warning.remedy)") }
     }
 }

@@ -3,33 +3,16 @@ import ClusterModel
 import Drivers
 import Planning
 
-extension ClusterSession {
-    /// Adds the edits to the add-ons that the user wants to reset. Other plans keep edits, so they don't read them.
-    /// - Throws: `.usage` for a name that isn't in the spec.
-    func addingEdits(of names: [String], to seen: Observation, desired: Cluster) async throws -> Observation {
-        let known = desired.spec.wantedAddons.map(\.name)
-        if let unknown = names.first(where: { !known.contains($0) }) {
-            throw SlipwayError(
-                .usage, at: Address(.cluster, desired.name), doing: "resetting an add-on", cause: "the spec has no add-on named \(unknown)",
-                hint: known.isEmpty ? "run the command without --reset-addon" : "choose one of: \(known.joined(separator: ", "))")
-        }
-        guard let installed = seen.cluster.addons?.filter({ names.contains($0.key) }) else { return seen }
-        let state = try await session.known().refreshed(by: seen.cloud)
-        let access = try await clusterAccess(state)
-        let edited = try await Addon.editedObjects(of: installed, state: state.showing(desired), in: access)
-        var seen = seen
-        seen.cluster.editedObjects = edited.isEmpty ? nil : edited
-        return seen
-    }
-
+extension PlanAnnotator {
     /// Warns a preview's reader about the objects of `manifests` that were edited outside Slipway, and that the plan leaves as they are.
-    func addingDrift(_ plan: Plan, desired: Cluster, state: ClusterState, seen: Observation) async throws -> Plan {
+    func addingDrift(to plan: Plan) async throws -> Plan {
         guard isPreview, helmTurn != .never, [.update, .roll].contains(plan.intent), seen.cluster.api.status == .ready else { return plan }
         let names = Set((desired.spec.manifests ?? []).map(\.name)).subtracting(plan.targets(of: .applyAddon))
         let installed = (seen.cluster.addons ?? [:]).filter { names.contains($0.key) }
         guard !installed.isEmpty else { return plan }
         let located = state.refreshed(by: seen.cloud)
-        let edited = try await Addon.editedObjects(of: installed, state: located.showing(desired), in: try await clusterAccess(located))
+        let edited = try await Addon.editedObjects(
+            of: installed, state: located.showing(desired), in: try await open.clusterAccess(located))
         var plan = plan
         for (name, objects) in edited.sorted(by: { $0.key < $1.key }) {
             plan.editedManifests = (plan.editedManifests ?? []) + [name]
@@ -41,15 +24,15 @@ extension ClusterSession {
     }
 
     /// Warns about the loaded images that a spec no longer lists. No registry may have them, and nothing fails until a pod moves.
-    func addingDroppedImages(_ plan: Plan, desired: Cluster, state: ClusterState, seen: Observation) async throws -> Plan {
+    func addingDroppedImages(to plan: Plan) async throws -> Plan {
         guard state.etcd.isInitialised, plan.intent != .stop else { return plan }
         let loaded: [String]
         if seen.cluster.api.status == .ready {
             guard plan.steps.contains(where: { $0.address == Address(.addon, Addon.imagesName) }) else { return plan }
             // The cluster's own list is still right after a run that stored the spec and was killed.
-            loaded = try await Addon.loadedImageNames(in: clusterAccess(state.refreshed(by: seen.cloud)))
+            loaded = try await Addon.loadedImageNames(in: open.clusterAccess(state.refreshed(by: seen.cloud)))
         } else {
-            loaded = (try await AppliedSpec.read(for: state, in: context.store).cluster.spec.images ?? []).map(\.name)
+            loaded = (try await AppliedSpec.read(for: state, in: open.context.store).cluster.spec.images ?? []).map(\.name)
         }
         let kept = Set((desired.spec.images ?? []).map(\.name))
         let tags = loaded.filter { !kept.contains($0) }.joined(separator: ", ")
@@ -61,27 +44,25 @@ extension ClusterSession {
 
     /// Adds the expected effects on Kubernetes objects to a plan: which are deleted with their add-ons, which data and outside changes are
     /// overwritten, and which the API rejects. Problems that the API can't predict are reported during the run.
-    func addingObjectForecast(_ plan: Plan, desired: Cluster, state: ClusterState, seen: Observation, drain: DrainOverrides) async throws
-        -> Plan
-    {
+    func addingObjectForecast(to plan: Plan) async throws -> Plan {
         var plan = plan
         let steps = plan.steps.indices.filter { [.applyAddon, .removeAddon, .deleteKeptObjects].contains(plan.steps[$0].action.name) }
         for index in steps where plan.steps[index].action.name != .deleteKeptObjects {
-            try await addObjectChanges(to: &plan, at: index, desired: desired, isNewCluster: !state.etcd.isInitialised, seen: seen)
+            try await addObjectChanges(to: &plan, at: index)
         }
         guard !steps.isEmpty, seen.cluster.api.status == .ready else { return plan }
         // A newer API server may accept what the running one rejects.
         let isUpgrading = state.heldVersion != nil || state.desired.spec.kubernetesVersion != desired.spec.kubernetesVersion
         let state = state.showing(desired)
-        let access = try await clusterAccess(state.refreshed(by: seen.cloud))
+        let access = try await open.clusterAccess(state.refreshed(by: seen.cloud))
         let addonRecords = AddonRecord.all(in: try await access.get(path: AddonRecord.listPath), cluster: state.identity)
-        let renderings = { [clients] in try await clients.objects.renderings() }
+        let renderings = { [open] in try await open.clients.objects.renderings() }
         var changingKinds = (desired.spec.helmReleases ?? []).filter { plan.targets(of: .applyRelease).contains($0.releaseID) }
             .flatMap { DefinedKind.all(in: Manifests.outline(of: $0)) }
         for index in steps {
             let (name, action) = (plan.steps[index].address.name, plan.steps[index].action)
             let version: KubernetesVersion? = if case .cluster(.applyAddon(_, let version, _)) = action { version } else { nil }
-            let ownership = AddonOwnership(name: name, state: state, access: access, run: context.run)
+            let ownership = AddonOwnership(name: name, state: state, access: access, run: open.context.run)
             let addon = desired.spec.wantedAddons.first { $0.name == name }
             let objects = try addon?.outline(AddonInput(desired, of: state, for: version)) ?? []
             let record = addonRecords.first { $0.name == name }
@@ -118,14 +99,13 @@ extension ClusterSession {
     }
 
     /// Compares the objects of a stored entry with those that were applied last, and explains what differs from Helm.
-    private func addObjectChanges(to plan: inout Plan, at index: Int, desired: Cluster, isNewCluster: Bool, seen: Observation) async throws
-    {
+    private func addObjectChanges(to plan: inout Plan, at index: Int) async throws {
         let name = plan.steps[index].address.name
         let digest = seen.cluster.addons?[name]
-        let installed = try await clients.objects.installed(digest: digest ?? "")
+        let installed = try await open.clients.objects.installed(digest: digest ?? "")
         var notes: [Advice] = []
         if let wanted = desired.spec.manifests?.first(where: { $0.name == name })?.objects {
-            let isNew = isNewCluster || seen.cluster.api.status == .ready && digest == nil
+            let isNew = !state.etcd.isInitialised || seen.cluster.api.status == .ready && digest == nil
             let changes = wanted.changes(since: installed, isNew: isNew, isUpgrade: isNew ? false : digest == "" ? nil : true)
             plan.steps[index].objects = changes
             if installed?.inputs != wanted.inputs { plan.warnings += wanted.warnings.map(Advice.init(text:)) }

@@ -2,9 +2,9 @@ import ClusterModel
 import Planning
 
 /// Deletes the stale nodes that a command couldn't see because the API was down.
-extension Phases {
+extension Verification {
     private var deletesStaleNodes: Bool {
-        switch run.command {
+        switch command {
         // A stop or a delete ends without an API, and the keeper touches only the machines that it repairs.
         case .stop, .delete, .keeper: false
         default: true
@@ -20,7 +20,7 @@ extension Phases {
 
     /// Runs a plan that only deletes nodes, because the command's own planner might roll or replace machines again. If the API is still
     /// down, the next command does it.
-    func deleteStaleNodes() async throws {
+    func deleteStaleNodes(baseline: Baseline?) async throws {
         guard deletesStaleNodes else { return }
         let (state, store) = (try await open.session.known(), open.context.store)
         guard try await store.notes(of: state).hasUncheckedNodes == true else { return }
@@ -28,10 +28,13 @@ extension Phases {
         let seen = try await open.clients.observe(state, inspecting: Observer.Inspection(logins: []))
         guard seen.cluster.api.status == .ready else { return }
         if !seen.staleNodes(of: state).isEmpty {
-            let plan = try await open.plan(desired, drain: run.drain) { Planner.deleteStaleNodes($0) }
-            guard !plan.isEmpty else { return }
-            open.context.say("deleting nodes whose machines are gone: \(plan.targets(of: .deleteNode).sorted().joined(separator: ", "))")
-            _ = try await open.run(open.reviewCleanup(plan, permissions: []), operation: "\(run.command.name)-stale-nodes")
+            let planner = StagePlanner(open: open, initial: state, desired: desired, drain: drain)
+            let planned = try await planner.plan { Planner.deleteStaleNodes($0) }
+            guard !planned.plan.isEmpty else { return }
+            let names = planned.plan.targets(of: .deleteNode).sorted()
+            open.context.say("deleting nodes whose machines are gone: \(names.joined(separator: ", "))")
+            let reviewed = try ReviewedPlan(cleanup: planned, permissions: [], baseline: baseline)
+            _ = try await open.run(reviewed, operation: "\(command.name)-stale-nodes")
         }
         try await open.note(.nodesUnchecked(false))
     }

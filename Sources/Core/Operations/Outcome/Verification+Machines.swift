@@ -5,7 +5,7 @@ import PKI
 import Planning
 
 /// The check that a command has done to the machines what it promised.
-extension Phases {
+extension Verification {
     private typealias Gap = MachinePromise.Gap
 
     /// What a command promises besides the effects of its steps.
@@ -18,10 +18,10 @@ extension Phases {
 
     /// Nil for a command that verifies its result elsewhere.
     private var goal: Goal? {
-        switch run.command {
+        switch command {
         case .create, .update, .amend, .apply, .rotateKeys, .restore, .patch, .deleteMachine, .deletePool, .cleanHost: .stepsOnly
         case .roll(let selection): .rolled(selection)
-        case .applyPhases, .upgrade, .reconcile, .rotateMachines: .rolled(.differing)
+        case .applyWithinLimits, .upgrade, .reconcile, .rotateMachines: .rolled(.differing)
         case .stop: .allStopped
         case .start: .allRunning
         // A delete has no state left to compare with, and the keeper observes again in its next round.

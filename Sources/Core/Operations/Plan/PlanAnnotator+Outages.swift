@@ -3,14 +3,16 @@ import Drivers
 import Planning
 
 /// Adds the expected outages to a plan.
-extension ClusterSession {
+extension PlanAnnotator {
     /// Adds the applications that the plan takes down, and the consents that it carries.
-    func addingOutages(to plan: Plan, towards desired: Cluster, seen: Observation, drain: DrainOverrides) async throws -> Plan {
+    /// - Parameter stages: the plans that `plan` combines.
+    func addingOutages(to plan: Plan, combining stages: [Plan]) async throws -> Plan {
         var plan = plan
-        let state = try await session.known()
-        var input = ForecastInput(plan, seen: seen, state: state, spec: desired.spec, drain: drain)
-        let forecast = try await forecast(completing: &input, state: state.refreshed(by: seen.cloud))
-        let outages = forecast.outages
+        var input = forecastInput(for: plan, combining: stages)
+        let forecast = try await forecast(completing: &input)
+        // An outage of the first stage happens even if a later one ends it.
+        let earlier = stages.count > 1 ? stages[0].outages ?? [] : []
+        let outages = (earlier + forecast.outages).uniqued { "\($0.application) \($0.cause)" }
         plan.startsFirst = forecast.startsFirst.isEmpty ? nil : forecast.startsFirst
         plan.warnings += Planner.warnings(onBudgetsBlocking: plan, seen: seen)
         let soaks = SoakTimes(of: plan, state: state, spec: desired.spec, seen: seen, drain: drain).notes
@@ -23,39 +25,48 @@ extension ClusterSession {
         plan.turns = turns.isEmpty ? nil : turns
         for var pool in ResizedPool.all(input) {
             // No decision depends on the price.
-            pool.usage.before.price = try? await cloud.price(of: pool.before)
-            pool.usage.after.price = try? await cloud.price(of: pool.after)
+            pool.usage.before.price = try? await open.cloud.price(of: pool.before)
+            pool.usage.after.price = try? await open.cloud.price(of: pool.after)
             plan.pools = (plan.pools ?? []) + [pool.usage]
             plan.warnings += pool.warnings
         }
         plan.warnings += Planner.refusedPods(taintedBy: plan, seen: seen, drain: drain).map {
             "pod \($0.pod.title) doesn't tolerate its node's new taint: \($0.why); its eviction needs \($0.flag)"
         }
-        plan.warnings += try await warnings(onHarmBefore: plan, towards: desired, seen: seen, drain: drain)
+        plan.warnings += try await warnings(onHarmBefore: plan)
         plan.outages = outages.isEmpty ? nil : outages
         plan.consents = plan.isEmpty || drain.consents.isEmpty ? nil : drain.consents
         return plan
     }
 
+    private func forecastInput(for plan: Plan, combining stages: [Plan]) -> ForecastInput {
+        let single = ForecastInput(plan, seen: seen, state: state, spec: desired.spec, drain: drain)
+        guard stages.count > 1 else { return single }
+        let down = seen.machines(of: state) { !$0.isInService }
+        let returning = down.intersection(stages.dropLast().flatMap(\.steps).map(\.machineName))
+        return ForecastInput(stages: stages, returning: returning, seen: seen, state: state, spec: desired.spec, drain: drain) ?? single
+    }
+
     /// Names the applications that an earlier run has harmed, and that the plan would wait for.
-    private func warnings(onHarmBefore plan: Plan, towards desired: Cluster, seen: Observation, drain: DrainOverrides) async throws
-        -> [Advice]
-    {
+    private func warnings(onHarmBefore plan: Plan) async throws -> [Advice] {
         guard plan.mayEndPods, !plan.takesClusterDown, drain.skipsPodWait != true, let pods = seen.cluster.workload?.pods,
-            let baseline = try await notes().baseline, !baseline.isTakenBack(by: desired.spec)
+            let baseline = try await open.notes().baseline, !baseline.isTakenBack(by: desired.spec)
         else { return [] }
-        let cluster = try await clusterAccess(try await session.known().refreshed(by: seen.cloud))
-        return try await baseline.harms(among: pods, in: cluster, now: context.run.now())
+        let cluster = try await open.clusterAccess(state.refreshed(by: seen.cloud))
+        return try await baseline.harms(among: pods, in: cluster, now: open.context.run.now())
             .map { "\($0.problem); no further node is drained, and no machine deleted, until that is fixed" }
     }
 
     /// Reads the instance types and the controllers that the forecast depends on, and returns its result.
-    func forecast(completing input: inout ForecastInput, state: ClusterState) async throws -> OutageForecast.Result {
+    private func forecast(completing input: inout ForecastInput) async throws -> OutageForecast.Result {
+        let state = state.refreshed(by: seen.cloud)
         // A repair mustn't depend on the cloud's catalog. The plan of a resize warns if a size is unknown.
-        input.hardware = (try? await cloud.hardware(of: input.unknownTypes)) ?? [:]
+        input.hardware = (try? await open.cloud.hardware(of: input.unknownTypes)) ?? [:]
         var unread = input.applicationsToRead
         while true {
-            let statuses = try await unread.concurrentMap(atOnce: 8) { try await ApplicationStatus.read($0, from: clusterAccess(state)) }
+            let statuses = try await unread.concurrentMap(atOnce: 8) {
+                try await ApplicationStatus.read($0, from: open.clusterAccess(state))
+            }
             for (application, status) in zip(unread, statuses) {
                 if let status { input.needs[application] = status.needs } else { input.exempt.insert(application) }
                 if let status { input.add(status.policy, of: application, pods: status.pods ?? []) }

@@ -5,33 +5,62 @@ import Planning
 import StateStore
 import Synchronization
 
-/// Checks that applications are running after a command's last step.
-extension ClusterSession {
+/// Remembers which applications ran when a command began, and checks that they run after its last step.
+struct ApplicationWatch: Sendable {
     /// The time that applications get to run again after the last step.
     private static let recoveryTimeout: Duration = .seconds(300)
     /// The seconds that unwatched pods get to start.
     private static let startTimeout = 120
+
+    let open: ClusterSession
+    let command: CommandKind
+    let desired: Cluster
+    let drain: DrainOverrides
+    /// The applications that were running when the command first read the pods.
+    private var runningApplications: Set<Application>?
+    /// The nodes that each application had pods on then.
+    private var formerNodes: [Application: Set<String>]?
+    /// Whether the API was ready when the last stage was planned.
+    private var hadAPI = false
+    /// The baseline that the command is held to.
+    var baseline: Baseline?
+    /// The baseline of a change that the command takes back.
+    var droppedBaseline: Baseline?
+
+    init(open: ClusterSession, command: CommandKind, desired: Cluster, drain: DrainOverrides) {
+        self.open = open
+        self.command = command
+        self.desired = desired
+        self.drain = drain
+    }
+
+    /// Call this with the observation of each stage.
+    mutating func track(_ seen: Observation) {
+        runningApplications = runningApplications ?? seen.runningApplications
+        formerNodes = formerNodes ?? seen.cluster.workload?.pods.byApplication.mapValues { Set($0.compactMap(\.node)) }
+        hadAPI = seen.cluster.api.status == .ready
+    }
 
     /// Checks that the applications which ran before the command run again, and reports their number after a rolling update.
     /// - Parameters:
     ///   - plans: the plans that the command has applied.
     ///   - stopped: the applications that ran before the cluster was stopped. They count even if the plans are empty, as in a rerun.
     /// - Throws: `.failed` if one is still down, unless the user knew that it would be, or the plans can't have caused it.
-    func verifyApplications(after plans: [Plan], stopped: Set<Application>) async throws {
-        let before = stopped.union(plans.contains(where: \.mayEndPods) ? await memory.runningApplications ?? [] : [])
+    func verifyRunning(after plans: [Plan], stopped: Set<Application>) async throws {
+        let before = stopped.union(plans.contains(where: \.mayEndPods) ? runningApplications ?? [] : [])
         guard !before.isEmpty, !plans.contains(where: \.takesClusterDown) else { return }
-        let isWaived = await memory.drain.skipsPodWait == true
+        let isWaived = drain.skipsPodWait == true
         let given = plans.flatMap { $0.outages ?? [] }.filter { $0.cause == .nowhereToGo }.map(\.application)
-        let state = try await session.known()
-        let cluster = try await clusterAccess(state)
-        let formerNodes = await memory.formerNodes ?? [:]
+        let state = try await open.session.known()
+        let cluster = try await open.clusterAccess(state)
+        let formerNodes = formerNodes ?? [:]
         let reach: [Set<String>?] = plans.map { $0.reach(in: state) }
         let bystanders = before.subtracting(stopped).filter { application in
             reach.allSatisfy { $0?.isDisjoint(with: formerNodes[application] ?? []) == true }
         }
         let excused = isWaived ? before : bystanders.union(given)
         // These were down when a rerun began. The baseline's own check decides whether they fail the command.
-        let harmed = Set((await memory.baseline?.entries ?? []).map(\.application)).subtracting(before)
+        let harmed = Set((baseline?.entries ?? []).map(\.application)).subtracting(before)
         let latest = Mutex<(count: Int, down: [ApplicationStatus])>((0, []))
         let failed = try await awaitingApplications(in: cluster) {
             let running = try await cluster.pods(namespace: nil).filter(\.isServing).byApplication
@@ -48,13 +77,13 @@ extension ClusterSession {
         let summary = "\(TerminalText.counted(count, "application")) \(count == 1 ? "was" : "were") running before"
         guard !down.isEmpty else {
             guard count > 0, plans.contains(where: { !$0.targets(of: .drainNode).isEmpty }) else { return }
-            return context.say("\(summary), and \(count == 1 ? "it is" : "all are") running now")
+            return open.context.say("\(summary), and \(count == 1 ? "it is" : "all are") running now")
         }
         let problem = "\(summary), and \(down.count) \(down.count == 1 ? "is" : "are") not running now: "
         let names = Self.list(down.map(\.application))
         guard let first = failed.first?.status else {
             let isUnrelated = down.allSatisfy { bystanders.contains($0.application) }
-            return context.say(
+            return open.context.say(
                 isUnrelated ? "warning: \(problem)\(names); the command didn't touch those pods' nodes" : "\(problem)\(names)")
         }
         var error = await first.refusal(
@@ -66,21 +95,20 @@ extension ClusterSession {
 
     /// Waits for pods that no guard was watching: those of a run that stopped early, and those on machines that had been stopped. Warns
     /// about applications that still have no ready pod. Nothing shows whether they ran before, so they don't fail the command.
-    /// - Parameter stopped: the applications that are known to have run, which are left to `verifyApplications`.
+    /// - Parameter stopped: the applications that are known to have run, which are left to `verifyRunning`.
     func awaitUnwatchedApplications(after plans: [Plan], stopped: Set<Application>, isResumed: Bool) async {
         let started = Set(plans.flatMap { $0.targets(of: .startMachine).subtracting($0.targets(of: .stopMachine)) })
-        let hadAPI = await memory.observation?.cluster.api.status == .ready
-        guard isResumed && hadAPI || !started.isEmpty, !plans.contains(where: \.takesClusterDown), let state = await session.state,
-            let cluster = try? await clusterAccess(state)
+        guard isResumed && hadAPI || !started.isEmpty, !plans.contains(where: \.takesClusterDown), let state = await open.session.state,
+            let cluster = try? await open.clusterAccess(state)
         else { return }
-        let watched = await memory.runningApplications ?? []
+        let watched = runningApplications ?? []
         let latest = Mutex<[PodObservation]>([])
         do {
-            _ = try await Interrupt.$current.withValue(context.interrupt) {
+            _ = try await Interrupt.$current.withValue(open.context.interrupt) {
                 // Kubelet reports on its pods after its first heartbeat. Until then, they show the status that they had before the stop.
-                if !started.isEmpty { try await context.run.pause(.seconds(3)) }
-                return try await context.run.poll(every: .seconds(2), for: .seconds(Self.startTimeout)) { () -> Bool? in
-                    let since = Int(context.run.now().timeIntervalSince1970) - Self.startTimeout
+                if !started.isEmpty { try await open.context.run.pause(.seconds(3)) }
+                return try await open.context.run.poll(every: .seconds(2), for: .seconds(Self.startTimeout)) { () -> Bool? in
+                    let since = Int(open.context.run.now().timeIntervalSince1970) - Self.startTimeout
                     let pods = try await cluster.pods(namespace: nil).filter { $0.application != nil && !$0.isFinished && !$0.isEnding }
                     latest.withLock { $0 = pods }
                     let isPending = pods.filter { !$0.isReady }.contains { pod in
@@ -102,7 +130,7 @@ extension ClusterSession {
         }.keys.sorted()
         guard !down.isEmpty else { return }
         let lead = started.isEmpty ? "the last run stopped early, and" : "the machines have started, but"
-        context.say("warning: \(lead) these applications have no ready pod: \(Self.list(down))")
+        open.context.say("warning: \(lead) these applications have no ready pod: \(Self.list(down))")
     }
 
     private static func list(_ applications: [Application]) -> String {
@@ -114,19 +142,19 @@ extension ClusterSession {
     func awaitingApplications(
         in cluster: any ClusterAccess, _ check: @Sendable () async throws -> [(status: ApplicationStatus, problem: String)]
     ) async throws -> [(status: ApplicationStatus, problem: String)] {
-        let (state, start) = (try await session.known(), context.run.now())
+        let (state, start) = (try await open.session.known(), open.context.run.now())
         let explained = Mutex<Set<Application>>([])
         do {
-            let isDone = try await Interrupt.$current.withValue(context.interrupt) {
-                try await context.run.poll(every: .seconds(5), for: Self.recoveryTimeout, onTransientError: { _ in }) { () -> Bool? in
+            let isDone = try await Interrupt.$current.withValue(open.context.interrupt) {
+                try await open.context.run.poll(every: .seconds(5), for: Self.recoveryTimeout, onTransientError: { _ in }) { () -> Bool? in
                     guard let (status, problem) = try await check().first else { return true }
-                    let waited = context.run.now().timeIntervalSince(start)
+                    let waited = open.context.run.now().timeIntervalSince(start)
                     guard waited >= WaitNotice.delay, explained.withLock({ $0.insert(status.application).inserted }) else { return nil }
                     let notice = WaitNotice.text(
                         "waiting: \(await status.explaining(problem, cluster: cluster))",
                         left: Self.recoveryTimeout / .seconds(1) - waited,
                         wayOut: "to go on without it: \(status.application.exemption(using: state.kubectl))")
-                    context.say("\(notice)")
+                    open.context.say("\(notice)")
                     return nil
                 }
             }

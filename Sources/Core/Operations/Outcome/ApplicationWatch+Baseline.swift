@@ -4,28 +4,25 @@ import Foundation
 import Planning
 
 /// Holds every command to the baseline of an unfinished change.
-extension Phases {
-    /// Stores and returns the baseline that a plan is held to. Call this before its first step.
-    func recordBaseline(before plan: Plan, seen: Observation) async throws -> Baseline? {
+extension ApplicationWatch {
+    /// Stores the baseline that a plan is held to. Call this before its first step.
+    mutating func recordBaseline(before plan: Plan, seen: Observation) async throws {
         // A delete must work whatever has become of the notes.
-        guard ![.stop, .delete].contains(run.command) else { return nil }
+        guard ![.stop, .delete].contains(command) else { return }
         let own = Baseline(before: plan, towards: desired.spec, state: try await open.session.known(), seen: seen)
         let stored = try await open.notes().baseline
-        let earlier = await binding(stored)
-        let baseline = isBaselineWaived ? nil : earlier?.including(own) ?? own
+        let earlier = binding(stored)
+        baseline = isBaselineWaived ? nil : earlier?.including(own) ?? own
         if baseline != stored { try await open.note(.baseline(baseline)) }
-        await open.memory.hold(to: baseline)
-        return baseline
     }
 
     /// Waits for the applications that ran before the command, if the command is one that does.
-    func verifyApplications(after plans: [Plan], isResumed: Bool) async throws {
-        let command = run.command
+    mutating func verify(after plans: [Plan], isResumed: Bool) async throws {
         guard command.awaitsApplications else { return await dropBaselineIfUnharmed() }
         try await verifyBaseline()
         let stopped = command == .start ? Set(try await open.notes().stoppedApplications ?? []) : []
-        await open.awaitUnwatchedApplications(after: plans, stopped: stopped, isResumed: isResumed)
-        try await open.verifyApplications(after: plans, stopped: stopped)
+        await awaitUnwatchedApplications(after: plans, stopped: stopped, isResumed: isResumed)
+        try await verifyRunning(after: plans, stopped: stopped)
         // Applying a spec starts a stopped cluster too.
         let hasStarted = (command.updatesAllMachines || command == .amend) && plans.contains { !$0.targets(of: .startMachine).isEmpty }
         if !stopped.isEmpty || hasStarted { try await open.note(.started) }
@@ -34,12 +31,12 @@ extension Phases {
 
     /// Waits until no application is below the baseline, and then drops it.
     /// - Throws: `.failed` if one stays there.
-    private func verifyBaseline() async throws {
+    private mutating func verifyBaseline() async throws {
         guard let stored = try await open.notes().baseline else { return }
-        if let baseline = await binding(stored), !isBaselineWaived {
+        if let baseline = binding(stored), !isBaselineWaived {
             let state = try await open.session.known()
             let cluster = try await open.clusterAccess(state)
-            let harms = try await open.awaitingApplications(in: cluster) { [clock = open.context.run] in
+            let harms = try await awaitingApplications(in: cluster) { [clock = open.context.run] in
                 try await baseline.harms(in: cluster, now: clock.now()).map { ($0.status, $0.problem) }
             }
             if let first = harms.first {
@@ -55,7 +52,7 @@ extension Phases {
 
     /// Names the applications that taking a change back hasn't cured. Going back must always work, so this fails nothing.
     private func warnOfRemainingHarm() async {
-        guard let baseline = await open.memory.droppedBaseline else { return }
+        guard let baseline = droppedBaseline else { return }
         do {
             let cluster = try await open.clusterAccess(open.session.known())
             for harm in try await baseline.harms(in: cluster, now: open.context.run.now()) {
@@ -68,7 +65,7 @@ extension Phases {
 
     /// Drops the baseline if the run has harmed nothing, so that the change isn't blamed for later failures. In doubt, it stays.
     func dropBaselineIfUnharmed() async {
-        guard let baseline = await open.memory.baseline, !open.context.interrupt.isRequested,
+        guard let baseline, !open.context.interrupt.isRequested,
             let cluster = try? await open.clusterAccess(open.session.known()),
             (try? await baseline.harms(in: cluster, now: open.context.run.now()))?.isEmpty == true
         else { return }
@@ -76,11 +73,11 @@ extension Phases {
     }
 
     /// A restore brings back other pods than the baseline knows.
-    private var isBaselineWaived: Bool { run.drain.skipsPodWait == true || run.command == .restore }
+    private var isBaselineWaived: Bool { drain.skipsPodWait == true || command == .restore }
 
-    private func binding(_ stored: Baseline?) async -> Baseline? {
-        guard run.command.appliesSpec, stored?.isTakenBack(by: desired.spec) == true else { return stored }
-        await open.memory.drop(stored)
+    private mutating func binding(_ stored: Baseline?) -> Baseline? {
+        guard command.appliesSpec, stored?.isTakenBack(by: desired.spec) == true else { return stored }
+        droppedBaseline = stored
         return nil
     }
 }

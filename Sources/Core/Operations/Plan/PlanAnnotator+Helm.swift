@@ -3,9 +3,9 @@ import ClusterModel
 import Drivers
 import Planning
 
-extension ClusterSession {
+extension PlanAnnotator {
     /// Fails the first plan of a command that will need Helm, even if only a later one has steps for it.
-    func requireHelm(for desired: Cluster, state: ClusterState, seen: Observation) async throws {
+    func requireHelm() async throws {
         guard helmTurn != .never else { return }
         if let failure = seen.cluster.helmFailure, desired.spec.helmReleases ?? state.desired.spec.helmReleases != nil {
             throw SlipwayError(
@@ -18,13 +18,11 @@ extension ClusterSession {
         guard isUnread ? desired.spec.helmReleases != state.desired.spec.helmReleases : all.contains(where: \.status.needsHelm) else {
             return
         }
-        _ = try await HelmRelease.require(infrastructure.helm).majorVersion()
+        _ = try await HelmRelease.require(open.infrastructure.helm).majorVersion()
     }
 
     /// Adds to each step of a Helm release what it does to the release's objects.
-    func addingHelmForecast(_ plan: Plan, desired: Cluster, state: ClusterState, seen: Observation, drain: DrainOverrides) async throws
-        -> Plan
-    {
+    func addingHelmForecast(to plan: Plan) async throws -> Plan {
         let indices = plan.steps.indices.filter { [.applyRelease, .uninstallRelease].contains(plan.steps[$0].action.name) }
         let located = state.showing(desired).refreshed(by: seen.cloud)
         let forecasts = try await indices.concurrentMap(atOnce: 4) { index -> ObjectForecast in
@@ -32,11 +30,11 @@ extension ClusterSession {
             do {
                 guard seen.cluster.api.status == .ready else { return Self.forecastWithoutCluster(step, spec: desired.spec, drain: drain) }
                 let release = try await HelmRelease(
-                    step.address.name, state: located, api: clients.api, program: infrastructure.helm, run: context.run)
+                    step.address.name, state: located, api: open.clients.api, program: open.infrastructure.helm, run: open.context.run)
                 if step.action.name == .uninstallRelease { return try await ObjectForecast(uninstalling: release, overrides: drain) }
                 let follows = plan.steps[..<index].contains { [.applyAddon, .applyRelease].contains($0.action.name) }
                 return try await HelmChange(of: release, overrides: drain, followsOtherChanges: follows) {
-                    try await clients.objects.renderings()
+                    try await open.clients.objects.renderings()
                 }.forecast
             } catch let error as SlipwayError {
                 throw error.at(step.address)

@@ -2,12 +2,12 @@ import ClusterModel
 import Planning
 
 /// The checks that what a command has set up also works.
-extension Phases {
+extension Verification {
     private var prober: Prober { Prober(clients: open.clients, run: open.context.run) }
 
     /// Warns if several hosts hold the floating address, which shows only once they all run. The cluster works, so the command succeeds.
     func warnOfAddressConflict(after plans: [Plan]) async throws {
-        guard desired.spec.cloud.hosts?.floatingAddress != nil, run.command.appliesSpec, !plans.allSatisfy(\.isEmpty) else { return }
+        guard desired.spec.cloud.hosts?.floatingAddress != nil, command.appliesSpec, !plans.allSatisfy(\.isEmpty) else { return }
         let state = try await open.session.known()
         guard state.machines.controlPlane.count > 1, let problem = await prober.lastingAddressConflict(in: state) else { return }
         open.context.say("warning: \(problem.cause); \(problem.remedy)")
@@ -17,7 +17,7 @@ extension Phases {
     /// as it may resume a reset that was interrupted here.
     /// - Throws: `.failed` if they don't.
     func verifyDNSReset() async throws {
-        guard run.drain.resetsAddons?.contains(AddonSpec.dns) == true else { return }
+        guard drain.resetsAddons?.contains(AddonSpec.dns) == true else { return }
         let state = try await open.session.known()
         let failures = try await open.context.observeUntilNone(on: open.cloud.provider) { [open, prober] () -> [String] in
             let seen = try await open.clients.observe(state, .health)

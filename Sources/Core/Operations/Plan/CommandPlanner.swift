@@ -1,0 +1,197 @@
+import ClusterModel
+import PlanAudit
+import Planning
+
+/// Plans a whole command from one observation: the first stage exactly, and each later one against a `Prediction`.
+struct CommandPlanner {
+    let run: PlanRun
+    let planner: StagePlanner
+    let isPreview: Bool
+
+    private var open: ClusterSession { planner.open }
+    private var desired: Cluster { planner.desired }
+
+    /// The later stages of a command.
+    private struct Outlook {
+        var plans: [Plan] = []
+        /// The intent of the command's own planner.
+        var intent: Plan.Intent?
+        var introducesRelease = false
+        /// Why the stages after `plans` can't be planned.
+        var obstacle: SlipwayError?
+    }
+
+    func plan() async throws -> CommandPlan {
+        var (first, stages) = try await firstStage()
+        var outlook = try await predict(after: first, in: stages)
+        stages.leaving = leavingWorkers(in: outlook, after: first)
+        if !stages.unrepaired(in: first).isEmpty, let again = try await stages.plan(with: planner(reusing: first)) {
+            first = again
+            outlook = try await predict(after: first, in: stages)
+        }
+        first.plan.warnings += try await permissionWarnings(for: first)
+        let annotated = try await planner.annotating(first, isPreview: isPreview)
+        let whole = outlook.plans.isEmpty ? annotated : try await combine(first, annotated: annotated.plan, with: outlook)
+        let introducesRelease = try annotated.audited(with: run.command.permissions).newRelease != nil || outlook.introducesRelease
+        return CommandPlan(
+            first: annotated, whole: whole, stages: stages, limits: PlanLimits(allowing: whole, ofWhichExact: annotated.plan),
+            unknown: unknown(after: first, outlook: outlook), installsRelease: introducesRelease || run.command == .upgrade)
+    }
+
+    private func planner(reusing planned: Planned) -> StagePlanner {
+        var planner = planner
+        planner.observation = planned.seen
+        return planner
+    }
+
+    // MARK: The first stage
+
+    /// Plans the first stage, and returns it with the stages that the command needs in the cluster's present condition.
+    private func firstStage() async throws -> (Planned, Stages) {
+        var stages = Stages([Stages.Stage(planner: run.planner, command: run.command)])
+        if let opening = run.opening, let opened = try await opened(by: opening, before: stages) { return opened }
+        let planned: Planned
+        do {
+            planned = try await run.planner(planner)
+        } catch let error as SlipwayError where run.command.reconciles && [.refused, .unreachable].contains(error.code) {
+            // A roll needs enough healthy machines. It includes every repair that it can wait for, so no other needs a stage.
+            guard let repaired = try await opened(by: Self.repair, before: stages) else { throw error }
+            return repaired
+        }
+        guard try await startsWithStoredSpec(planned) else {
+            if run.command.appliesSpec, run.command != .restore {
+                try await ReleaseChecks(open: open, desired: desired).refuseEtcdUpgradeWhileStopped(planned.state, seen: planned.seen)
+            }
+            return (planned, stages)
+        }
+        stages.prepend(Stages.Stage(planner: Self.start, command: run.command, formerSpec: planned.state.desired))
+        return (try await stages.plan(with: planner(reusing: planned)) ?? planned, stages)
+    }
+
+    /// Returns nil if the opening stage has nothing to do.
+    private func opened(by opening: @escaping PlanRun.PlanMaker, before rest: Stages) async throws -> (Planned, Stages)? {
+        var stages = rest
+        stages.prepend(Stages.Stage(planner: opening, command: run.command))
+        guard let planned = try await stages.plan(with: planner), !planned.plan.isEmpty || planned.plan.isDeferred else { return nil }
+        return (planned, stages)
+    }
+
+    private static func repair(_ stage: StagePlanner) async throws -> Planned {
+        try await stage.plan { try Planner.repair($0).withoutRollAdvice }
+    }
+
+    /// Its warnings are about what a start alone leaves undone, and the next stage does that.
+    private static func start(_ stage: StagePlanner) async throws -> Planned {
+        var planned = try await stage.plan { try Planner.start($0) }
+        planned.plan.warnings = []
+        return planned
+    }
+
+    /// Returns whether a stopped cluster is started as it was. The new spec can then be reviewed against its pods before it is stored.
+    private func startsWithStoredSpec(_ planned: Planned) async throws -> Bool {
+        let state = planned.state
+        let controlPlane = Set(state.machines.controlPlane.map(\.name))
+        let isStopped = !controlPlane.isEmpty && planned.seen.machines { $0.power == .stopped }.isSuperset(of: controlPlane)
+        guard run.command.mayStartWithStoredSpec, isStopped, planned.plan.isDeferred, state.desired != desired else { return false }
+        // In these cases, the cluster may start only with the new spec.
+        let changesAccess = desired.spec.access != state.desired.spec.access || state.place(towards: desired) != state.place
+        guard !changesAccess, !planned.plan.isDeferred(by: .controlPlaneResize), state.restoring == nil else { return false }
+        let applied = try await AppliedSpec.read(for: state, in: open.context.store)
+        return applied.cluster == state.desired && !applied.isUnfinished
+    }
+
+    private func permissionWarnings(for first: Planned) async throws -> [Advice] {
+        guard first.state.network == nil, first.state.machines.isEmpty, !first.plan.newMachines.isEmpty else { return [] }
+        return try await open.cloud.checks.checkPermissions(toCreate: desired, as: first.state.identity).map(Advice.init(text:))
+    }
+
+    // MARK: The later stages
+
+    /// Plans each later stage against what the earlier ones leave.
+    /// - Throws: the refusal of a later stage, if the observation leaves no doubt about it.
+    private func predict(after first: Planned, in all: Stages) async throws -> Outlook {
+        var stages = all
+        if let laterRun = run.laterRun { stages.append(laterRun) }
+        var outlook = Outlook()
+        let continues = !stages.isAtLastStage || first.plan.isDeferred && !run.command.hasFixedSteps
+        guard continues else { return outlook }
+        var planner = planner
+        var prediction = Prediction(state: first.state, seen: try await withWorkload(first.seen))
+        var planned = first
+        do {
+            while let stage = stages.current {
+                try prediction.apply(planned.plan, of: stage, towards: desired)
+                try stages.advance(after: planned)
+                planner.prediction = prediction
+                guard let next = try await stages.plan(with: planner), let command = stages.current?.command else { break }
+                if try next.audited(with: command.permissions).newRelease != nil { outlook.introducesRelease = true }
+                if !all.isAtLastStage, stages.isAtLastStage, run.laterRun == nil { outlook.intent = outlook.intent ?? next.plan.intent }
+                outlook.plans.append(next.plan)
+                planned = next
+            }
+        } catch let error as SlipwayError where ![.invalidSpec, .tryAgain].contains(error.code) && !first.knowsLaterStages {
+            // A wrong assumption must not block the repair of a cluster that is down.
+            outlook.obstacle = error
+        }
+        return outlook
+    }
+
+    /// An empty plan is made without reading the pods.
+    private func withWorkload(_ seen: Observation) async throws -> Observation {
+        seen.cluster.workload == nil && seen.cluster.api.status == .ready ? try await open.addingWorkload(to: seen) : seen
+    }
+
+    private func leavingWorkers(in outlook: Outlook, after first: Planned) -> Set<String> {
+        let deleted = Set(outlook.plans.flatMap { $0.targets(of: .deleteMachine) })
+        let workers = deleted.filter { first.state.machines[$0]?.role == .worker }
+        // Until a later run replaces a worker that serves, it needs what this run delivers.
+        return run.laterRun == nil ? workers : workers.subtracting(first.seen.machines(where: \.runsPods))
+    }
+
+    private func combine(_ first: Planned, annotated: Plan, with outlook: Outlook) async throws -> Planned {
+        var seen = try await withWorkload(first.seen)
+        // A backup has other pods.
+        if first.plan.takesClusterDown { seen.cluster.workload = nil }
+        let loaded = try await open.clients.objects.loading(into: desired)
+        var plan = first.plan.followed(by: outlook.plans, areCertain: first.knowsLaterStages)
+        plan.intent = outlook.intent ?? plan.intent
+        if plan.needsRoll != true { plan = plan.withoutRollAdvice }
+        var whole = Planned(plan: plan, desired: loaded, state: first.state, seen: seen, facts: first.facts, drain: first.drain)
+        whole.plan = try await planner.annotator(for: whole, isPreview: isPreview).annotate(plan, combining: [annotated] + outlook.plans)
+        return whole
+    }
+
+    private func unknown(after first: Planned, outlook: Outlook) -> [String] {
+        var unknown: [String] = []
+        let continues = !outlook.plans.isEmpty || outlook.obstacle != nil
+        if continues, !first.knowsLaterStages, run.command != .restore {
+            let deferrals = first.plan.deferrals ?? []
+            let isAPIDown = first.seen.cluster.api.status != .ready
+            unknown = (isAPIDown && !deferrals.contains(.bastion) ? [.apiDown] : deferrals).map(\.explanation)
+        }
+        if let error = outlook.obstacle, run.command != .restore {
+            unknown.append("the rest isn't possible yet: \(error.cause)\(error.hint.map { "; \($0.text)" } ?? "")")
+        }
+        if run.command == .restore, continues { unknown.append(Deferral.restore.explanation) }
+        return (unknown + run.unplanned).uniqued()
+    }
+}
+
+extension Planned {
+    /// Whether enough was observed to plan the later stages without assumptions. A cluster that doesn't exist yet has nothing to observe.
+    var knowsLaterStages: Bool {
+        state.machines.isEmpty && !state.etcd.isInitialised || Prediction.isCertain(from: seen) && !plan.takesClusterDown
+    }
+}
+
+extension Prediction {
+    /// Applies a stage's plan, with what the run records before and after it.
+    fileprivate mutating func apply(_ plan: Plan, of stage: Stages.Stage, towards desired: Cluster) throws {
+        if stage.formerSpec == nil {
+            if state.desired != desired { record(.desired(desired)) }
+            if let change = stage.command.rollRecord(before: plan, in: state) { record(change) }
+        }
+        try apply(plan)
+        if let change = stage.command.rollRecord(after: plan, in: state) { record(change) }
+    }
+}
