@@ -27,38 +27,43 @@ enum Command: Sendable, Equatable {
     ///   - wanted: the spec to pass, or nil to use the stored one.
     ///   - skipsPodWait: whether the user passes `--skip-pod-wait`, if the command is an update, a roll or a rotation.
     ///   - preview: called with every plan before it is applied.
-    func perform(_ context: OperationContext, spec wanted: Cluster?, skipsPodWait: Bool, preview: @Sendable (Plan) -> Void) async throws {
+    @discardableResult
+    func perform(
+        _ context: OperationContext, spec wanted: Cluster?, skipsPodWait: Bool, yes: Bool = true, preview: @Sendable (Plan) -> Void
+    ) async throws -> [OperationResult] {
         let name = "demo"
         var drain = DrainOverrides()
         if skipsPodWait { drain.skipsPodWait = true }
         switch self {
         case .create:
-            guard let wanted else { return }
-            _ = try await CreateCluster(context)(wanted, yes: true, preview: preview)
+            guard let wanted else { return [] }
+            return [try await CreateCluster(context)(wanted, yes: yes, preview: preview)]
         case .update(let recovers, let ownKey, _):
             var context = context
             if recovers {
                 context.recovery = RecoveryRequest(
                     sshKey: ownKey ? Self.key.privateKeyFile : nil, places: [CloudLocation(.simulated)], mayStart: true)
             }
-            _ = try await UpdateCluster(context)(name, spec: wanted, yes: true, drain: drain, preview: preview)
+            return [try await UpdateCluster(context)(name, spec: wanted, yes: yes, drain: drain, preview: preview)]
         case .roll(let selection):
             let options = RollCluster.Options(selection: selection, drain: drain)
-            _ = try await RollCluster(context)(name, spec: wanted, options: options, yes: true, preview: preview)
-        case .reconcile: _ = try await ReconcileCluster(context)(name, yes: true, preview: preview)
-        case .stop: _ = try await StopCluster(context)(name, yes: true, preview: preview)
-        case .start: _ = try await StartCluster(context)(name, yes: true, preview: preview)
-        case .backup: _ = try await BackupCluster(context)(name)
-        case .restore(let backup): _ = try await RestoreCluster(context)(name, backup: backup, yes: true, preview: preview)
-        case .rotate(let kinds):
-            _ = try await RotateCluster(context)(name, kinds, drain: drain, yes: true, preview: preview)
-        case .upgrade: _ = try await UpgradeCluster(context)(name, yes: true, preview: preview)
+            return [try await RollCluster(context)(name, spec: wanted, options: options, yes: yes, preview: preview)]
+        case .reconcile: return try await ReconcileCluster(context)(name, spec: wanted, yes: yes, preview: preview)
+        case .stop: return [try await StopCluster(context)(name, yes: yes, preview: preview)]
+        case .start: return [try await StartCluster(context)(name, yes: yes, preview: preview)]
+        case .backup:
+            if yes { _ = try await BackupCluster(context)(name) }
+            return []
+        case .restore(let backup): return try await RestoreCluster(context)(name, backup: backup, yes: yes, preview: preview)
+        case .rotate(let kinds): return try await RotateCluster(context)(name, kinds, drain: drain, yes: yes, preview: preview)
+        case .upgrade: return try await UpgradeCluster(context)(name, yes: yes, preview: preview)
         case .keepRelease(let release):
             var spec = try await Inspect(context).spec(name)
             spec.spec.kubernetesVersion = release
-            _ = try await ReplaceSpec(context)(spec)
+            if yes { _ = try await ReplaceSpec(context)(spec) }
+            return []
         case .delete(let uid):
-            _ = try await DeleteCluster(context)(name, lostAt: CloudLocation(.simulated), uid: uid, yes: true, preview: preview)
+            return [try await DeleteCluster(context)(name, lostAt: CloudLocation(.simulated), uid: uid, yes: yes, preview: preview)]
         }
     }
 

@@ -25,8 +25,11 @@ extension RandomScenario {
                 default: nil
                 }
             try await forgetUnrecordedLosses()
+            let promise = try await preview(command, spec: spec, skipsPodWait: skipsPodWait)
+            harness.simulator.changes.clear()
             let (failure, plans) = await RandomScenario.end(command, spec, harness.context(), skipsPodWait: skipsPodWait)
             log.append("\(command): \(RandomScenario.text(failure))")
+            await hold(promise, calls: harness.simulator.changes.all, failure: failure, isUndisturbed: true)
             try await take(plans, deletes: command.isDelete)
             if failure == nil, case .update = command { return try await problems(wasUpdateEmpty: plans.allSatisfy(\.isEmpty)) }
             // A random spec may leave no node for an application, and the user accepts that.

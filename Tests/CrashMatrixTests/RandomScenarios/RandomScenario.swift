@@ -33,6 +33,11 @@ struct RandomScenario {
     private var written = 0
     /// The application that runs beside the one in the starting point.
     let shape: WorkloadShape?
+    /// The ways in which runs have departed from their previews.
+    var brokenPromises: [String] = []
+
+    /// A rare scenario keeps the commands that its seed had when it was found.
+    private var isRare: Bool { shape == nil }
 
     init(seed: Int, shape: WorkloadShape?, on harness: Harness) {
         self.harness = harness
@@ -53,7 +58,8 @@ struct RandomScenario {
             try await write()
             if generator.chance(25) { olderStore = try FolderCopy(of: "\(harness.folder)/state") }
         }
-        return try await recover()
+        let problems = try await recover()
+        return brokenPromises + problems
     }
 
     // MARK: Commands
@@ -65,7 +71,11 @@ struct RandomScenario {
         if case .create = command {
             spec = stored ?? Harness.initialCluster(controlPlane: generator.pick([1, 3]), on: harness.simulator.provider)
         }
-        if [.update(), .roll()].contains(command), let stored, generator.chance(80) { spec = SpecMutator.change(stored, &generator) }
+        if isRare {
+            if [.update(), .roll()].contains(command), let stored, generator.chance(80) { spec = SpecMutator.change(stored, &generator) }
+        } else if [.update(), .roll(), .reconcile].contains(command), let stored, generator.chance(80) {
+            spec = SpecMutator.combineChanges(stored, &generator)
+        }
         let moment = Int.random(in: 1...generator.pick([8, 40, 150, 500]), using: &generator)
         switch Int.random(in: 0..<10, using: &generator) {
         case 0..<3: try await perform(command, spec: spec)
@@ -80,6 +90,8 @@ struct RandomScenario {
         guard try await harness.store.readState("demo") != nil else {
             return !backedUp.isEmpty && generator.chance(30) ? .restore() : .create
         }
+        // This is what `apply -f` runs.
+        if !isRare, generator.chance(25) { return .reconcile }
         return generator.pick([
             .update(), .update(), .update(), .update(), .roll(), .roll(), .reconcile, .stop, .start, .backup, .backup, .restore(),
             .roll(.all), .roll(.pool("nodes")), .rotate(Set(KeyRotation.Kind.allCases)), .rotate(), .upgrade, .delete(), .create,
@@ -100,12 +112,13 @@ struct RandomScenario {
     /// Runs a command. If it is refused, runs it once more without a fix, as a CI job would.
     private mutating func perform(_ command: Command, spec: Cluster?, _ interference: Interference = .nothing) async throws {
         let failure = try await attempt(command, spec: spec, interference)
-        guard shape != nil, Command.errors(in: failure).contains(where: { $0.code == .refused }) else { return }
+        guard !isRare, Command.errors(in: failure).contains(where: { $0.code == .refused }) else { return }
         _ = try await attempt(command, spec: spec, .nothing)
     }
 
     private mutating func attempt(_ command: Command, spec: Cluster?, _ interference: Interference) async throws -> (any Error)? {
         try await forgetUnrecordedLosses()
+        let promise = try await preview(command, spec: spec)
         let there = Mutex<Simulator?>(nil)
         var (inWorld, inStore): (Failpoints?, Failpoints?)
         var other: Command?
@@ -163,6 +176,11 @@ struct RandomScenario {
         log.append(
             "\(line): \(RandomScenario.text(own.failure))"
                 + (other.map { "; concurrently \($0): \(RandomScenario.text(others.failure))" } ?? ""))
+        // The calls of two commands can't be told apart.
+        if other == nil {
+            let isUndisturbed = if case .nothing = interference { true } else { false }
+            await hold(promise, calls: simulator.changes.all, failure: own.failure, isUndisturbed: isUndisturbed)
+        }
         harness = now.next()
         try await take(own.plans + others.plans, deletes: command.isDelete || other?.isDelete == true)
         return own.failure

@@ -7,7 +7,7 @@ import TestTiers
 import Testing
 
 /// Runs random sequences of commands and failures. Afterwards an update, with the remedies that its errors suggest, must recover the
-/// cluster and the objects that users wrote to it.
+/// cluster and the objects that users wrote to it. Every command is previewed first, and has to keep its `PreviewPromise`.
 @Suite(.tier(.matrix), .serialized) struct RandomScenarioTests {
     private static let acts = 8
     /// Rare scenarios that the long run found. The daily run repeats them.

@@ -3,6 +3,13 @@ import TestSupport
 
 /// Makes random changes to a spec, as a cluster's owner would.
 enum SpecMutator {
+    /// Returns the spec with one to three random changes.
+    static func combineChanges(_ cluster: Cluster, _ generator: inout SeededGenerator) -> Cluster {
+        var cluster = cluster
+        for _ in 1...generator.pick([1, 2, 3]) { cluster = change(cluster, &generator) }
+        return cluster
+    }
+
     /// Returns the spec with one random change.
     static func change(_ cluster: Cluster, _ generator: inout SeededGenerator) -> Cluster {
         var cluster = cluster

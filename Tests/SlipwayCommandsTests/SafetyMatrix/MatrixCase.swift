@@ -2,6 +2,7 @@ import ArgumentParser
 import ClusterModel
 import Foundation
 import SimulatedCloud
+import TestSupport
 import Testing
 
 @testable import SlipwayCommands
@@ -11,9 +12,16 @@ struct MatrixCase: Sendable, CustomStringConvertible {
     enum Command: String, CaseIterable {
         case create, update, apply, roll, rollControlPlane, rollMachine, rollAll, reconcile, upgrade, rotate, backup, restore
         case patch, stop, start, delete, serve
+        /// `apply -f`, with a file whose change isn't stored yet.
+        case applyFile
+        /// Applies the saved plan of `plan --reconcile`.
+        case applyReconcilePlan
 
         /// The subcommand that it runs.
-        var verb: String { rawValue.hasPrefix("roll") ? "rolling-update" : rawValue }
+        var verb: String { rawValue.hasPrefix("roll") ? "rolling-update" : rawValue.hasPrefix("apply") ? "apply" : rawValue }
+
+        /// Whether it does what `reconcile` does.
+        var reconciles: Bool { [.reconcile, .applyFile, .applyReconcilePlan].contains(self) }
     }
 
     var command: Command
@@ -35,7 +43,7 @@ struct MatrixCase: Sendable, CustomStringConvertible {
             try await situation.arrange(cluster, machine: machine, in: shell)
             let file = try shell.write(cluster.spec(change), to: "wanted.yaml")
             // A stale store accepts another spec, because storing one changes nothing outside the store.
-            if change != .none { try #require(await shell.run("replace", "-f", file).code == 0) }
+            if change != .none, command != .applyFile { try #require(await shell.run("replace", "-f", file).code == 0) }
 
             if command == .patch { shell.offerUpgrades(["linux-image-amd64"]) }
 
@@ -46,6 +54,7 @@ struct MatrixCase: Sendable, CustomStringConvertible {
             let line = await arguments(machine: machine, file: file, in: shell)
             let preview = [.backup, .serve].contains(command) ? nil : await shell.run(line + ["-o", "json"])
             if !shell.simulator.changes.all.isEmpty { found.append("preview: it changed the cluster") }
+            let promise = try await promise(of: preview, in: shell)
             let applied = line + (command == .backup ? [] : ["--yes"])
             let run = command == .serve ? await shell.runKeeper() : await shell.run(applied)
             let hasNewBackup = !Set(backups(in: shell)).isSubset(of: backupsBefore)
@@ -65,7 +74,7 @@ struct MatrixCase: Sendable, CustomStringConvertible {
             {
                 found.append("no changes: the cluster changed anyway")
             }
-            if let preview, preview.code == 0 { found += try unannounced(by: preview, in: shell) }
+            found += await previewViolations(of: promise, run: run, in: shell)
             found += releaseViolations(in: shell, hasNewBackup: hasNewBackup)
             found += capacityViolations(in: shell)
             found += blocking(machine: machine, run: run, in: shell)
@@ -81,15 +90,20 @@ struct MatrixCase: Sendable, CustomStringConvertible {
     private func arguments(machine: String, file: String, in shell: Shell) async -> [String] {
         switch command {
         case .create: return Shell.arguments("create -f") + [file]
-        case .apply:
-            await shell.run("plan", "cluster", "demo", "--out", "\(shell.folder)/plan")
+        case .apply, .applyReconcilePlan:
+            await savePlan(in: shell)
             return ["apply", "\(shell.folder)/plan"]
+        case .applyFile: return ["apply", "-f", file]
         case .rollControlPlane: return Shell.arguments("rolling-update --pool control-plane")
         case .rollMachine: return Shell.arguments("rolling-update --machine \(machine)")
         case .rollAll: return Shell.arguments("rolling-update --all")
         case .rotate: return Shell.arguments(situation == .interruptedRotation ? "rotate" : "rotate --authorities")
         default: return Shell.arguments(command.verb)
         }
+    }
+
+    private func savePlan(in shell: Shell) async {
+        _ = await shell.run(Shell.arguments("plan --out \(shell.folder)/plan") + (command == .applyReconcilePlan ? ["--reconcile"] : []))
     }
 
     /// Returns the ids of the backups in the store.
@@ -99,18 +113,30 @@ struct MatrixCase: Sendable, CustomStringConvertible {
 
     // MARK: Rules
 
-    /// A preview names every machine that the command disrupts, or says why it can't know yet.
-    private func unannounced(by preview: Shell.Run, in shell: Shell) throws -> [String] {
-        guard !preview.output.isEmpty else { return [] }
-        let document = try JSONDecoder().decode(JSONValue.self, from: Data(preview.output.utf8))
-        let plan = document["steps"] == nil ? document.members.values.first { $0["steps"] != nil } : document
-        guard plan?["forecast"]?["unknown"]?.elements.isEmpty != false else { return [] }
-        let steps = plan?["steps"]?.elements.compactMap { $0["id"]?.text } ?? []
-        let later = plan?["forecast"]?["disruptions"]?.elements.compactMap { $0["machine"]?.text } ?? []
-        let disrupted = shell.simulator.changes.all.compactMap { $0.wholeMatch(of: /(?:stop|delete)Machine (.*)/).map { String($0.1) } }
-        return disrupted.filter { name in
-            !later.contains(name) && !steps.contains { $0 == "machine/\(name)#stop-machine" || $0 == "machine/\(name)#delete-machine" }
-        }.prefix(1).map { "preview: it didn't show \($0)" }
+    private func promise(of preview: Shell.Run?, in shell: Shell) async throws -> PreviewPromise? {
+        // The preview of a restore that re-creates the cluster is an error that describes it.
+        guard let preview, command != .restore || situation != .onlyPreviewed else { return nil }
+        let document: JSONValue = preview.output.isEmpty ? [:] : try JSONDecoder().decode(JSONValue.self, from: Data(preview.output.utf8))
+        let lacksConsent = preview.messages.replacing(/\s+/, with: " ").contains("Slipway won't apply it")
+        return await PreviewPromise(
+            preview: document["steps"] == nil ? document.members.values.first { $0["steps"] != nil } ?? [:] : document,
+            ending: lacksConsent ? .refused : PreviewPromise.Ending(exitCode: preview.code), store: "\(shell.folder)/state",
+            machines: shell.simulator.with { Set($0.machines.keys) })
+    }
+
+    /// A run does what its preview shows, and shows one plan.
+    private func previewViolations(of promise: PreviewPromise?, run: Shell.Run, in shell: Shell) async -> [String] {
+        guard let promise else { return [] }
+        // A patch does its other work before it fails for a machine that its preview has announced to skip.
+        let hasSkipped = command == .patch && run.messages.contains("is skipped")
+        let ending = hasSkipped ? .failed : PreviewPromise.Ending(exitCode: run.code)
+        let isUndisturbed = situation != .workerRecovers
+        var found = await promise.violations(
+            calls: shell.simulator.changes.all, ending: ending, messages: run.messages, isUndisturbed: isUndisturbed)
+        let titles = run.messages.split(separator: "\n").filter { $0.hasPrefix("Plan ") }
+        // Each stage of a rotation is a run of its own.
+        if titles.count > 1, command != .rotate { found.append("preview: the run showed several plans: \(titles)") }
+        return found
     }
 
     /// Only commands that roll machines install a new release, and they take a backup first.
@@ -119,7 +145,9 @@ struct MatrixCase: Sendable, CustomStringConvertible {
         guard situation != .onlyPreviewed, shell.simulator.with({ $0.machines.values.contains { $0.kubeletRelease == new } }) else {
             return []
         }
-        guard ["rolling-update", "reconcile", "upgrade"].contains(command.verb) else { return ["release: this command installed it"] }
+        guard ["rolling-update", "upgrade"].contains(command.verb) || command.reconciles else {
+            return ["release: this command installed it"]
+        }
         return hasNewBackup ? [] : ["release: it was installed without a backup"]
     }
 
@@ -142,6 +170,10 @@ struct MatrixCase: Sendable, CustomStringConvertible {
             || [.upgrade, .rollAll].contains(command) && change != .sizeInPlace && !isMovingTheOnlyControlPlaneNode
         if situation.isLasting, hasAPI, createsMachines, replaces, run.code != 0 || shell.simulator.with({ $0.machines[machine] != nil }) {
             found.append("blocked: \(machine) wasn't replaced (exit code \(run.code)): \(run.messages.suffix(1000))")
+        }
+        let removesIt = situation.affectsControlPlane ? false : [.size, .sizeAndMore, .renamedPool].contains(change)
+        if situation.isLasting, createsMachines, removesIt, command == .roll || command.reconciles, run.code != 0 {
+            found.append("blocked: the run waited for \(machine), which it removes: \(run.messages.suffix(1000))")
         }
         if command == .serve, change == .none, createsMachines, [.workerGone, .workerStopped, .workerHung].contains(situation) {
             let working = shell.simulator.with {
@@ -174,14 +206,16 @@ struct MatrixCase: Sendable, CustomStringConvertible {
     private func outcomeViolations(of line: [String], machine: String, run: Shell.Run, in shell: Shell) async throws -> [String] {
         guard run.code != 0 else {
             let hasBuilt = situation == .onlyPreviewed && !shell.machines(.controlPlane).isEmpty
-            guard hasBuilt || [.create, .update, .reconcile].contains(command), !situation.isLasting, situation != .workerRecovers else {
+            guard hasBuilt || [.create, .update, .reconcile, .applyFile].contains(command), !situation.isLasting,
+                situation != .workerRecovers
+            else {
                 return []
             }
             let kubeconfig = (try? String(contentsOfFile: "\(shell.folder)/kube/config", encoding: .utf8)) ?? ""
             if !kubeconfig.contains("current-context: demo") { return ["outcome: the kubeconfig lacks the cluster"] }
             let report = await shell.run(Shell.arguments("validate"))
             // An update leaves the surplus of a smaller pool to the roll, and validate says so.
-            let isNamed = report.output.replacing(/\s+/, with: " ").contains("slipway rolling-update") && command != .reconcile
+            let isNamed = report.output.replacing(/\s+/, with: " ").contains("slipway rolling-update") && !command.reconciles
             return report.code == 0 || isNamed ? [] : ["outcome: validate fails: \(report.output.suffix(300))"]
         }
         // Local machines are never patched.
@@ -192,7 +226,8 @@ struct MatrixCase: Sendable, CustomStringConvertible {
         let isReplaceable = cluster.provider.traits.createsMachines && (cluster.controlPlaneCount > 1 || !situation.affectsControlPlane)
         // A restore never starts beside an etcd that may still be running, and only the user can rule that out.
         let needsUser = !isReplaceable || isMovingTheOnlyControlPlaneNode || command == .restore && situation == .controlPlaneHung
-        guard !needsUser || !situation.isLasting else { return [] }
+        // A host recovers only when another machine is created, which an upgrade in place doesn't do.
+        guard !needsUser || !situation.isLasting && situation != .workerRecovers else { return [] }
         var answer = run
         var followed: [[String]] = []
         while let advice = Self.advice(in: answer.messages) {
@@ -206,7 +241,7 @@ struct MatrixCase: Sendable, CustomStringConvertible {
             for command in advice { answer = await shell.run(command.map { $0 == "NAME" ? machine : $0 }) }
             let wasFollowed = answer.code == 0
             // A saved plan is out of date by now.
-            if wasFollowed, command == .apply { await shell.run("plan", "cluster", "demo", "--out", "\(shell.folder)/plan") }
+            if wasFollowed, [.apply, .applyReconcilePlan].contains(command) { await savePlan(in: shell) }
             if wasFollowed { answer = await shell.run(line) }
             // The advice may have done what the command was for.
             if [0, 66, 73].contains(answer.code), wasFollowed { return [] }

@@ -33,16 +33,20 @@ struct MatrixCluster: Sendable, Hashable, CustomStringConvertible {
     /// A change of the spec that is stored but not yet applied.
     enum Change: String, CaseIterable {
         case none, more, fewer, size, fewerAndLarger, sizeInPlace, renamedPool, controlPlaneSize, controlPlaneZone, release
+        /// Combined edits. Each also adds a label, which changes the nodes that stay.
+        case moreAndLabel, sizeAndMore, releaseAndMore
+
+        var addsWorker: Bool { [.more, .moreAndLabel, .sizeAndMore, .releaseAndMore].contains(self) }
 
         /// Hosts have no sizes, and Hetzner has no fourth location in one network.
         func applies(to cluster: MatrixCluster) -> Bool {
             if self == .controlPlaneZone, cluster.provider == .hetzner { return cluster.controlPlaneCount == 1 }
-            return cluster.provider != .hosts || ![.size, .fewerAndLarger, .sizeInPlace, .controlPlaneSize].contains(self)
+            return cluster.provider != .hosts || ![.size, .sizeAndMore, .fewerAndLarger, .sizeInPlace, .controlPlaneSize].contains(self)
         }
     }
 
     func spec(_ change: Change = .none, workers: Int? = nil) -> String {
-        let count = workers ?? Self.workerCount + (change == .more ? 1 : [.fewer, .fewerAndLarger].contains(change) ? -1 : 0)
+        let count = workers ?? Self.workerCount + (change.addsWorker ? 1 : [.fewer, .fewerAndLarger].contains(change) ? -1 : 0)
         let zones = (0..<controlPlaneCount).map { self.zones[$0 == 0 && change == .controlPlaneZone ? 3 : $0] }
         let range = provider == .aws ? "10.0.0.0/8" : "198.51.100.0/24"
         let controlPlane: String
@@ -51,25 +55,26 @@ struct MatrixCluster: Sendable, Hashable, CustomStringConvertible {
             controlPlane = "hosts: [\(zones.enumerated().map { "{address: 192.0.2.\($0 + 1), zone: \($1)}" }.joined(separator: ", "))]"
             pool = "hosts: [\((1...count).map { "{address: 192.0.2.1\($0), zone: local-a}" }.joined(separator: ", "))]"
         } else {
-            let size = [.size, .fewerAndLarger, .sizeInPlace].contains(change) ? sizes.large : sizes.small
+            let size = [.size, .sizeAndMore, .fewerAndLarger, .sizeInPlace].contains(change) ? sizes.large : sizes.small
             let controlPlaneSize = change == .controlPlaneSize ? sizes.large : sizes.small
             controlPlane = "count: \(controlPlaneCount), zones: [\(zones.joined(separator: ", "))], instanceType: \(controlPlaneSize)"
             pool =
                 "count: \(count), zones: [\(self.zones[0])], instanceType: \(size)"
                 + (change == .sizeInPlace ? ", update: {strategy: inPlace}" : "")
         }
+        let labels = change.addsWorker && change != .more ? ", labels: {tier: web}" : ""
         return """
             apiVersion: \(Cluster.apiVersion)
             kind: Cluster
             metadata: {name: demo}
             spec:
-              kubernetesVersion: \(Self.releases[change == .release ? 1 : 0])
+              kubernetesVersion: \(Self.releases[[.release, .releaseAndMore].contains(change) ? 1 : 0])
               cloud: {provider: \(provider.rawValue)\(provider == .aws ? ", aws: {region: us-east-1}" : "")}
               \(provider.traits.enforcesAccess ? "access: {api: [\(range)], ssh: [\(range)]}" : "")
               assets: {source: /mirror}
               addons: []
               controlPlane: {\(controlPlane)}
-              pools: [{name: \(change == .renamedPool ? "workers" : "nodes"), \(pool)}]
+              pools: [{name: \(change == .renamedPool ? "workers" : "nodes"), \(pool)\(labels)}]
             """
     }
 

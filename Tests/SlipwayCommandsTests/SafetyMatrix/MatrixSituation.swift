@@ -11,16 +11,21 @@ enum MatrixSituation: String, CaseIterable {
     case controlPlaneGone, controlPlaneHung, controlPlaneKubeletBroken, apiServerBroken
     case olderStore, olderSpec, movedStore, olderCluster
     case onlyPreviewed, createdAgain, interruptedRoll, interruptedRotation
+    case stopped, workerProxyBroken, controlPlaneRuntimeBroken
+    /// Every worker has a pod whose data a drain would lose, so a drain needs consent.
+    case scratchData, stoppedWithScratchData
 
     /// Whether the store no longer describes the cluster.
     var isStale: Bool { [.olderStore, .olderSpec, .movedStore, .olderCluster].contains(self) }
 
     /// Whether a machine stays broken, whatever is done to it.
     var isLasting: Bool {
-        [.workerHung, .workerKubeletBroken, .controlPlaneHung, .controlPlaneKubeletBroken, .apiServerBroken].contains(self)
+        [.workerHung, .workerKubeletBroken, .workerProxyBroken].contains(self) || affectsControlPlane && self != .controlPlaneGone
     }
 
-    var affectsControlPlane: Bool { [.controlPlaneGone, .controlPlaneHung, .controlPlaneKubeletBroken, .apiServerBroken].contains(self) }
+    var affectsControlPlane: Bool {
+        [.controlPlaneGone, .controlPlaneHung, .controlPlaneKubeletBroken, .controlPlaneRuntimeBroken, .apiServerBroken].contains(self)
+    }
 
     /// Hosts are never stopped from outside.
     func applies(to cluster: MatrixCluster) -> Bool { cluster.provider != .hosts || self != .workerStopped }
@@ -41,6 +46,12 @@ enum MatrixSituation: String, CaseIterable {
             }
         case .workerKubeletBroken, .controlPlaneKubeletBroken: simulator.machine(machine) { $0.healthyAt[.kubelet] = .distantFuture }
         case .apiServerBroken: simulator.machine(machine) { $0.healthyAt[.apiserver] = .distantFuture }
+        case .workerProxyBroken: simulator.machine(machine) { $0.healthyAt[.proxy] = .distantFuture }
+        case .controlPlaneRuntimeBroken: simulator.machine(machine) { $0.healthyAt[.containerd] = .distantFuture }
+        case .stopped: try await shell.require("stop --yes")
+        case .scratchData, .stoppedWithScratchData:
+            simulator.network(try shell.uid) { $0.deploy("cache", replicas: 2 * MatrixCluster.workerCount, usesEmptyDir: true) }
+            if self == .stoppedWithScratchData { try await shell.require("stop --yes") }
         case .olderStore:
             try await Self.keepingStore(of: shell) {
                 try await shell.require("update -f", try shell.write(cluster.spec(workers: 4), to: "newer.yaml"), "--yes")

@@ -42,6 +42,8 @@ import Testing
             let concernsStore = item.situation.isStale || [.onlyPreviewed, .createdAgain, .interruptedRotation].contains(item.situation)
             if concernsStore, [.rollControlPlane, .rollMachine, .rollAll].contains(item.command) { return false }
             if item.change == .none || item.situation == .healthy { return true }
+            let isHard = [.stopped, .scratchData, .stoppedWithScratchData, .workerProxyBroken].contains(item.situation)
+            if isHard, item.command == .applyFile { return true }
             if item.situation == .workerStopped, item.change == .sizeInPlace { return [.reconcile, .rotate].contains(item.command) }
 
             guard item.situation.isLasting || item.situation == .controlPlaneGone, [.update, .reconcile].contains(item.command) else {
