@@ -60,6 +60,9 @@ import Testing
             }
             let preview = await shell.run("apply", "-f", try shell.write(cluster.spec(.size), to: "cluster.yaml"))
             try Golden.expect(shell.stable(preview.output), equals: "plans/losses.txt")
+            let saved = await shell.run(
+                "plan", "cluster", "-f", "\(shell.folder)/cluster.yaml", "--reconcile", "--out", "\(shell.folder)/plan")
+            for run in [preview, saved] { #expect(run.messages.contains("allow them with --delete-emptydir-data"), "\(run)") }
         }
     }
 

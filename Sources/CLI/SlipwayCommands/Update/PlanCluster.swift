@@ -90,7 +90,9 @@ struct PlanClusterCommand: AsyncParsableCommand {
             if out != nil, !reconcile, created.plan.needsRoll == true {
                 console.say("warning: this plan leaves out the rolling update; add --reconcile to include it")
             }
-            try preview.finish(OperationResult(plan: created.plan, report: nil), next: next)
+            var result = OperationResult(plan: created.plan, report: nil)
+            result.missingConsents = created.missingConsents ?? []
+            try preview.finish(result, next: next)
         }
     }
 

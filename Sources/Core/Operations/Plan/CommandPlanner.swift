@@ -49,13 +49,16 @@ struct CommandPlanner {
     /// Plans the first stage, and returns it with the stages that the command needs in the cluster's present condition.
     private func firstStage() async throws -> (Planned, Stages) {
         var stages = Stages([Stages.Stage(planner: run.planner, command: run.command)])
-        if let opening = run.opening, let opened = try await opened(by: opening, before: stages) { return opened }
+        if let opening = run.opening, let opened = try await opened(by: opening, before: stages, with: planner) { return opened }
+        var planner = planner
+        // Observing first keeps its errors apart from the planner's refusals.
+        if run.command.reconciles { planner.observation = try await open.observeWithoutWorkload() }
         let planned: Planned
         do {
             planned = try await run.planner(planner)
         } catch let error as SlipwayError where run.command.reconciles && [.refused, .unreachable].contains(error.code) {
-            // A roll needs enough healthy machines. It includes every repair that it can wait for, so no other needs a stage.
-            guard let repaired = try await opened(by: Self.repair, before: stages) else { throw error }
+            // A roll includes every repair, but it may need more healthy machines before it can begin.
+            guard let repaired = try await opened(by: Self.repair, before: stages, with: planner) else { throw error }
             return repaired
         }
         guard try await startsWithStoredSpec(planned) else {
@@ -65,11 +68,13 @@ struct CommandPlanner {
             return (planned, stages)
         }
         stages.prepend(Stages.Stage(planner: Self.start, command: run.command, formerSpec: planned.state.desired))
-        return (try await stages.plan(with: planner(reusing: planned)) ?? planned, stages)
+        return (try await stages.plan(with: self.planner(reusing: planned)) ?? planned, stages)
     }
 
     /// Returns nil if the opening stage has nothing to do.
-    private func opened(by opening: @escaping PlanRun.PlanMaker, before rest: Stages) async throws -> (Planned, Stages)? {
+    private func opened(by opening: @escaping PlanRun.PlanMaker, before rest: Stages, with planner: StagePlanner) async throws -> (
+        Planned, Stages
+    )? {
         var stages = rest
         stages.prepend(Stages.Stage(planner: opening, command: run.command))
         guard let planned = try await stages.plan(with: planner), !planned.plan.isEmpty || planned.plan.isDeferred else { return nil }
@@ -116,7 +121,7 @@ struct CommandPlanner {
         let continues = !stages.isAtLastStage || first.plan.isDeferred && !run.command.hasFixedSteps
         guard continues else { return outlook }
         var planner = planner
-        var prediction = Prediction(state: first.state, seen: try await withWorkload(first.seen))
+        var prediction = Prediction(state: first.state, seen: try await planner.addingWorkload(to: first.seen))
         var planned = first
         do {
             while let stage = stages.current {
@@ -136,11 +141,6 @@ struct CommandPlanner {
         return outlook
     }
 
-    /// An empty plan is made without reading the pods.
-    private func withWorkload(_ seen: Observation) async throws -> Observation {
-        seen.cluster.workload == nil && seen.cluster.api.status == .ready ? try await open.addingWorkload(to: seen) : seen
-    }
-
     private func leavingWorkers(in outlook: Outlook, after first: Planned) -> Set<String> {
         let deleted = Set(outlook.plans.flatMap { $0.targets(of: .deleteMachine) })
         let workers = deleted.filter { first.state.machines[$0]?.role == .worker }
@@ -149,7 +149,7 @@ struct CommandPlanner {
     }
 
     private func combine(_ first: Planned, annotated: Plan, with outlook: Outlook) async throws -> Planned {
-        var seen = try await withWorkload(first.seen)
+        var seen = try await planner.addingWorkload(to: first.seen)
         // A backup has other pods.
         if first.plan.takesClusterDown { seen.cluster.workload = nil }
         let loaded = try await open.clients.objects.loading(into: desired)

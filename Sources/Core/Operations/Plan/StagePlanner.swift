@@ -18,7 +18,7 @@ struct StagePlanner: Sendable {
     var earlier: [Plan] = []
     /// If set, the stage is planned against this, and the cluster isn't observed.
     var prediction: Prediction?
-    /// An observation that is still current, so that planning the same stage again doesn't repeat it.
+    /// An observation that is still current, so that planning the same stage again doesn't repeat it. It may lack the workload.
     var observation: Observation?
     /// The zones that had no capacity for any of a pool's instance types, by pool. The next command tries every zone again.
     var fullZones: [String: Set<String>] = [:]
@@ -31,9 +31,17 @@ struct StagePlanner: Sendable {
     }
 
     /// Returns the observation with its workload, for a planner that needs it before it can choose what to plan.
-    func observe() async throws -> Observation {
+    func observe() async throws -> Observation { try await addingWorkload(to: observeWithoutWorkload()) }
+
+    private func observeWithoutWorkload() async throws -> Observation {
         if let known = prediction?.observation ?? observation { return known }
-        return try await open.observe()
+        return try await open.observeWithoutWorkload()
+    }
+
+    /// Reads the workload unless the observation has it already. A prediction has all that can be known.
+    func addingWorkload(to seen: Observation) async throws -> Observation {
+        guard prediction == nil, seen.cluster.workload == nil else { return seen }
+        return try await open.addingWorkload(to: seen)
     }
 
     func plan(intent: Plan.Intent) async throws -> Planned {
@@ -71,15 +79,15 @@ struct StagePlanner: Sendable {
             return Planned(plan: plan, desired: loaded, state: state, seen: seen, facts: input.observation, drain: drain)
         }
 
-        var known = seen ?? prediction?.observation ?? observation
         if let names = drain.resetsAddons, prediction == nil {
-            let current = if let known { known } else { try await open.observe() }
-            known = try await addingEdits(of: names, to: current, desired: loaded)
+            let current = if let seen { seen } else { try await observe() }
+            return try plan(with: try await addingEdits(of: names, to: current, desired: loaded))
         }
-        if let known { return try plan(with: known) }
+        if let seen { return try plan(with: seen) }
+        let bare = try await observeWithoutWorkload()
+        guard prediction == nil, bare.cluster.workload == nil else { return try plan(with: bare) }
         // Pods affect which machines are removed and the warnings about that, but never whether the plan is empty. A refusal may depend
         // on which machine was chosen, so only that of the second attempt counts.
-        let bare = try await open.observeWithoutWorkload()
         if let planned = try? plan(with: bare), planned.plan.hasNothingToReport { return planned }
         return try plan(with: try await open.addingWorkload(to: bare))
     }

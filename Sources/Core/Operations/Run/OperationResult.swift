@@ -15,13 +15,11 @@ public struct OperationResult: Sendable {
     /// The error with which the same command would be refused. Only meaningful for a preview.
     public var objection: SlipwayError?
     /// The flags without which the plan would be refused. Only meaningful for a preview.
-    public var missingConsents: [Plan.Consent]
+    public var missingConsents: [Plan.Consent] = []
 
     public init(plan: Plan, report: RunReport?) {
         self.plan = plan
         self.report = report
         differsFromSpec = report == nil && plan.needsRoll == true
-        missingConsents = plan.outages?.contains(where: \.needsConsent) == true ? [.skipPodWait] : []
-        missingConsents += Plan.Consent.allCases.filter { consent in plan.refusedLosses.contains { $0.consent == consent } }
     }
 }

@@ -31,6 +31,8 @@ struct PlanChecks {
     let open: ClusterSession
     let run: PlanRun
     let planned: Planned
+    /// The stage that runs next. The other steps of `planned` are predicted.
+    let next: Plan
     let installsRelease: Bool
     let isPreview: Bool
 
@@ -103,10 +105,9 @@ struct PlanChecks {
         let claimsHosts = open.cloud.provider.traits.usesExistingHosts && !state.machines.isEmpty
         guard command.checksCloud, claimsHosts || !isPreview else { return }
         // A host that an earlier stage releases can only be checked afterwards.
-        let leaving = plan.targets(of: .deleteMachine)
-        let inUse = Set(leaving.compactMap { state.machines[$0]?.host?.address })
-        let free = plan.newMachines.filter { $0.host.map { inUse.contains($0.address) } != true }
-        let machines = plan.isDeferred ? free.uniqued { $0.host.map { "\($0.address)" } ?? $0.name } : plan.newMachines
+        let inUse = Set(state.machines.values.compactMap { $0.host?.address })
+        let later = plan.newMachines.filter { machine in machine.host.map { inUse.contains($0.address) } != true }
+        let machines = (next.newMachines + later).uniqued { machine in machine.host.map { "\($0.address)" } ?? machine.name }
         try await open.cloud.checks.checkNewMachines(machines, of: planned.desired)
     }
 

@@ -56,7 +56,8 @@ struct CommandReview {
     init(of command: CommandPlan, run: PlanRun, open: ClusterSession, isPreview: Bool) async throws {
         first = try ReviewedStage(command.first, permissions: run.command.permissions)
         let checks = PlanChecks(
-            open: open, run: run, planned: command.whole, installsRelease: command.installsRelease, isPreview: isPreview)
+            open: open, run: run, planned: command.whole, next: command.first.plan, installsRelease: command.installsRelease,
+            isPreview: isPreview)
         findings = try await checks.findings()
     }
 
@@ -72,7 +73,8 @@ extension ReviewedStage {
     /// - Parameter installsRelease: whether the command's checks of a new release have to be repeated for this stage.
     init(later planned: Planned, within bounds: RunBounds, run: PlanRun, open: ClusterSession, installsRelease: Bool) async throws {
         try self.init(planned, permissions: run.command.permissions)
-        let checks = PlanChecks(open: open, run: run, planned: planned, installsRelease: installsRelease, isPreview: false)
+        let checks = PlanChecks(
+            open: open, run: run, planned: planned, next: planned.plan, installsRelease: installsRelease, isPreview: false)
         if let objection = try await checks.findings().firstObjection { throw objection }
         try bounds.check(planned)
     }

@@ -57,6 +57,7 @@ public struct ApplyPlan: Sendable {
         }
         var file = try PlanFile(state: first.state, desired: desired, facts: first.facts, plan: plan, drain: run.drain)
         file.breaksClients = run.acceptedRisks.contains(.breakClients) ? true : nil
+        file.missingConsents = prepared.review.findings.missingConsents
         file.store = context.store.location
         file.secretFiles = try await context.sealSecretFiles(of: desired)
         return file

@@ -42,6 +42,8 @@ public struct PlanFile: Codable, Sendable, Equatable {
     public var store: String?
     /// True if drains may do more for a single pod than evict it. The plans of earlier releases lack this key.
     var preparesSinglePods: Bool?
+    /// The flags without which `apply` would refuse the plan. Only known when it is created.
+    @Transient public var missingConsents: [Plan.Consent]?
 
     /// The options that the plan is applied with.
     var overrides: DrainOverrides {
