@@ -56,10 +56,12 @@ struct AssetCheck: Sendable {
         }
         // Don't download assets that the machines fetch themselves.
         let hasInternetAccess = open.cloud.provider.traits.alwaysHasEgress
+        // The session knows only the images of the stored spec, and this one isn't stored yet.
+        let loaded = LoadedImages(ImageStore(state.name, in: open.context.store)) { spec.images ?? [] }
         try await open.context.interrupt.cancelling { [roles, images] in
             try await withThrowingTaskGroup(of: Void.self) { group in
                 for (architecture, images) in images {
-                    let source = try open.infrastructure.assets(spec.assets.source, architecture)
+                    let source = SourceWithImages(base: try open.infrastructure.assets(spec.assets.source, architecture), images: loaded)
                     for image in images where !hasInternetAccess || !source.isPublished(image) {
                         group.addTask { _ = try await source.image(image) }
                     }

@@ -56,6 +56,21 @@ import Testing
         }
     }
 
+    @Test func newImageIsNotLookedForInTheAssetSource() async throws {
+        try await Harness.withCluster { harness in
+            let assets = FakeAssets(versions: [Fixtures.version])
+            var context = harness.context
+            context.infrastructure = { [base = context.infrastructure] place in
+                var infrastructure = try base(place)
+                infrastructure.assets = { _, _ in assets }
+                return infrastructure
+            }
+            _ = try await LoadImages(context)("demo", [try archive("web", "web:1", in: harness)], yes: true) { _ in }
+            #expect(machinesWithImage(harness) > 0)
+            #expect(!assets.log.all.contains("assets.image docker.io/library/web:1"))
+        }
+    }
+
     private func machinesWithImage(_ harness: Harness) -> Int {
         harness.simulator.with { $0.machines.values.count { $0.images?.contains("docker.io/library/web:1") == true } }
     }
