@@ -54,7 +54,7 @@ extension Planner {
         return [.apiAddress, .apiserver, .controllerManager, .scheduler].filter { facts?.services[$0] == "active" }
     }
 
-    static func refuseDeleting(_ state: ClusterState) throws {
+    package static func refuseDeleting(_ state: ClusterState) throws {
         guard state.deleting else { return }
         throw SlipwayError(
             .refused, at: Address(.cluster, state.name), doing: "planning", cause: "the cluster is partly deleted",

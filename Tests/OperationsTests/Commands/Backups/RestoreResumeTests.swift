@@ -36,6 +36,17 @@ import Testing
         }.first
     }
 
+    @Test func partlyDeletedClusterIsRefusedBeforeAnySnapshot() async throws {
+        try await Self.current.copy { harness in
+            try await harness.context.locked("demo", "delete") { try await $0.record(.deleting) }
+            for name in Self.controlPlane.dropFirst() { harness.simulator.with { $0.machines[name] = nil } }
+            harness.simulator.changes.clear()
+            let error = try await expectError(.refused) { _ = try await restore(harness) }
+            #expect(error.cause == "the cluster is partly deleted")
+            #expect(harness.simulator.changes.all.isEmpty)
+        }
+    }
+
     /// Counts the etcd data folders that restores have set aside, by machine.
     private func oldDataFolders(_ harness: Harness) -> [String: Int] {
         harness.simulator.with { contents in

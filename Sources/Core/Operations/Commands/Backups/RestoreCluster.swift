@@ -40,6 +40,8 @@ public struct RestoreCluster: Sendable {
         return try await context.locked(name, "restore") { session in
             var context = context
             var state = try await session.known()
+            // The planner would refuse too, but only after the search for the newest data has taken snapshots.
+            try Planner.refuseDeleting(state)
             if let file {
                 let desired = try await context.identifyingMovedHosts(in: file.merged(with: state.desired), state: state)
                 try Planner.checkUnchangeable(state, desired: desired)
