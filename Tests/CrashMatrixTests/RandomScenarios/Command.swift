@@ -98,6 +98,8 @@ enum Command: Sendable, Equatable {
                 case "update":
                     commands.append(
                         .update(recovers: words.contains("--recover"), ownKey: words.contains("--ssh-key"), ownSpec: words.contains("-f")))
+                case "rolling-update" where value("--role") == "worker" && words.contains("--force"):
+                    commands.append(.roll(.every(of: .role(.worker))))
                 case "rolling-update": commands.append(.roll(value("--machine").map { .machine($0) } ?? .differing))
                 case "restore": commands.append(.restore(backup: value("--backup")))
                 case "delete": commands.append(.delete(uid: value("--uid")))

@@ -33,7 +33,8 @@ extension RandomScenario {
             try await take(plans, deletes: command.isDelete)
             if failure == nil, case .update = command { return try await problems(wasUpdateEmpty: plans.allSatisfy(\.isEmpty)) }
             // A random spec may leave no node for an application, and the user accepts that.
-            if Command.errors(in: failure).contains(where: { $0.hint?.contains("--skip-pod-wait") == true }) { skipsPodWait = true }
+            let hints = Command.errors(in: failure).compactMap(\.hint)
+            if hints.contains(where: { $0.contains("--skip-pod-wait") || $0.contains("to accept the loss") }) { skipsPodWait = true }
             if failure != nil { failed.append(command) }
             command = try await isGone ? .create : failure.flatMap { Command.advised(by: $0, after: failed) } ?? .update()
             if case .restore = command, lostMachines.isEmpty, !wasRestoreAttempted { return ["a restore was advised without any loss"] }

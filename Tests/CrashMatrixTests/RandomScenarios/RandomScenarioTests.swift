@@ -15,6 +15,8 @@ import Testing
         21_842_351, 21_842_724, 21_843_987, 21_844_328, 21_844_604, 324_087_775, 338_453_725, 338_454_160, 338_454_297, 338_454_405,
         370_856_301, 622_952_286, 622_952_342, 622_952_425, 700_000_090, 700_000_144, 800_000_028,
     ]
+    /// Rare scenarios that depend on the seed's own shape of application.
+    private static let rareSeedsWithShape = [306, 308, 873]
 
     /// `$SLIPWAY_TEST_LIFE=SEED` replays one scenario and prints its log. `FIRST-LAST` runs a range of seeds.
     @Test func updateRecoversFromAnyRandomScenario() async throws {
@@ -33,7 +35,7 @@ import Testing
         }
         var lived = 0
         repeat {
-            let batch = Array(seeds) + (TestDepth.isLong || wanted != nil ? [] : Self.rareSeeds)
+            let batch = Array(seeds) + (TestDepth.isLong || wanted != nil ? [] : Self.rareSeeds + Self.rareSeedsWithShape)
             let failed = try await concurrently(batch) { seed in
                 try await beginnings[seed % 3 / 2][seed % 2].harness { harness in
                     // Another workload would move the kills of a rare scenario to other steps.

@@ -47,8 +47,16 @@ extension RunFailure {
             .subtracting(plan.targets(of: .deleteMachine))
         // The error of a host that is down already says how to remove it, together with any others.
         let adviseThemselves = Set(plan.steps.filter { $0.guards.contains(.hostResponds) }.map(\.machineName))
+        let lockedOut = workersRejectingLogins(after: plan, state: state)
         var failure = self
         for (index, error) in report.errors.enumerated() {
+            // A roll of one of them would fail at the others, which it has to update too.
+            if lockedOut.count > 1, lockedOut.contains(error.address?.machine ?? "") {
+                let roll: Advice = "\(slipway: "rolling-update cluster \(state.name) --role worker --force --yes")"
+                let advice: Advice = "if these machines stay locked, replace all workers: \(roll)"
+                failure.report.errors[index].hint = [error.hint, advice].compactMap(\.self).joined(separator: "; ")
+                continue
+            }
             // A refusal is about other machines or about pods.
             guard error.code != .refused, let address = error.address, [.host, .service, .node].contains(address.kind),
                 !adviseThemselves.contains(address.machine),
@@ -60,5 +68,16 @@ extension RunFailure {
                 separator: "; ")
         }
         return failure
+    }
+
+    /// Returns the workers that responded but didn't accept the login, and that a roll would replace.
+    private func workersRejectingLogins(after plan: Plan, state: ClusterState) -> Set<String> {
+        let spec = state.desired.spec
+        guard spec.cloud.provider.traits.createsMachines, state.etcd.isInitialised else { return [] }
+        let unconnected = Set(plan.steps.filter { $0.action.name == .connect && report.outcomes[$0.id] == nil }.map(\.address))
+        let rejecting = report.errors.filter { $0.code == .failed }.compactMap(\.address).filter(unconnected.contains)
+        let replacingPools = Set(spec.pools.filter { $0.update.strategy != .inPlace }.map(\.name))
+        let workers = rejecting.compactMap { state.machines[$0.machine] }.filter { $0.role == .worker && $0.isNew != true }
+        return Set(workers.filter { replacingPools.contains($0.pool) }.map(\.name))
     }
 }
