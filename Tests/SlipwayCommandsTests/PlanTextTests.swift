@@ -28,6 +28,8 @@ import Testing
     @Test func removalNamesTheFlagThatChanged() {
         let step = Step(Address(.machine, "a"), .cloud(.deleteMachine), reason: Reason("spot", old: "false", new: "true"))
         #expect(StepText.note(step) == " (spot: false -> true)")
+        let removed = Step(Address(.machine, "a"), .cloud(.deleteMachine), reason: Reason("spec.pools", old: "gpu", new: "removed"))
+        #expect(StepText.note(removed) == " (spec.pools: gpu -> removed)")
     }
 
     @Test func createOfOneControlPlaneNodeAndOneWorker() async throws {

@@ -184,6 +184,21 @@ import Testing
         }
     }
 
+    @Test func applicationThatIsStillStartingIsProtectedFromTheNextStage() async throws {
+        try await Self.created.copy { harness in
+            var web = Simulator.Workload("web")
+            web.startSeconds = 90
+            harness.simulator.network(try await harness.uid) { [web] network in
+                network.pods = []
+                network.deploy(web, on: ["demo-nodes-a-1", "demo-nodes-a-2"])
+            }
+            try await stop(harness)
+            let error = try await expectError(.refused) { try await reconcile(Self.spec { $0.pools[0].count = 0 }, on: harness) }
+            #expect(error.cause.contains("Deployment default/web") && error.cause.hasSuffix("the new spec is not stored"), "\(error)")
+            #expect(workers(harness) == ["demo-nodes-a-1", "demo-nodes-a-2"])
+        }
+    }
+
     @Test func runThatNeedsMoreThanItShowedStops() async throws {
         try await Self.created.copy { harness in
             let spec = Self.spec { $0.pools[0].count = 3 }

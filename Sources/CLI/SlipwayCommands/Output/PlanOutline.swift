@@ -31,7 +31,7 @@ struct PlanOutline {
     /// The lines for a later stage. The plan of its command has been shown, so only what that may not have known is news.
     var continuation: String {
         let objects = entries(of: plan.steps.filter { $0.needsAPIToPlan && !$0.isBookkeeping && plan.addonsAreUnknown != true })
-        var lines = ["Continuing with the next stage of the plan"]
+        var lines = ["Continuing with stage \(plan.stage ?? 2) of the plan"]
         lines += objects.map(whole.line(for:)) + whole.losses(naming: 5).dropLast()
         lines += whole.warnings(whole.otherWarnings.map(names.shortened))
         return lines.joined(separator: "\n") + "\n"

@@ -100,8 +100,8 @@ enum StepText {
             return nil
         case .deleteMachine, .deleteNetwork, .deleteVolume, .deleteRoute, .deleteNode, .leaveEtcd, .restoreEtcd, .removeAddon,
             .publishIssuer, .withdrawIssuers, .spreadDNS, .applyRelease, .uninstallRelease:
-            // A flag's value or a number means nothing without its name.
-            return Bool(old) == nil && Int(old) == nil ? " (\(old))" : " (\(step.reason))"
+            // A flag's value, a number or a pool's name means nothing without the field.
+            return Bool(old) == nil && Int(old) == nil && step.reason.field != "spec.pools" ? " (\(old))" : " (\(step.reason))"
         case .installBinaries, .installContent:
             if old == Reason.unknownValue { return " (compared once the machine is reachable)" }
             return step.reason.listsDamage ? " (\(old))" : " (\(step.reason))"

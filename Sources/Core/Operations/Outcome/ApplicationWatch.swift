@@ -98,10 +98,26 @@ struct ApplicationWatch: Sendable {
     /// - Parameter stopped: the applications that are known to have run, which are left to `verifyRunning`.
     func awaitUnwatchedApplications(after plans: [Plan], stopped: Set<Application>, isResumed: Bool) async {
         let started = Set(plans.flatMap { $0.targets(of: .startMachine).subtracting($0.targets(of: .stopMachine)) })
-        guard isResumed && hadAPI || !started.isEmpty, !plans.contains(where: \.takesClusterDown), let state = await open.session.state,
-            let cluster = try? await open.clusterAccess(state)
+        guard isResumed && hadAPI || !started.isEmpty, !plans.contains(where: \.takesClusterDown),
+            let pods = await awaitStartingPods(on: started, orAnywhere: isResumed)
         else { return }
         let watched = runningApplications ?? []
+        let down = pods.byApplication.filter { application, pods in
+            let isOnStartedMachine = pods.contains { started.contains($0.node ?? "") }
+            let isUnwatched = isOnStartedMachine || isResumed && !watched.contains(application)
+            return isUnwatched && !stopped.contains(application) && !pods.contains(where: \.isReady)
+        }.keys.sorted()
+        guard !down.isEmpty else { return }
+        let lead = started.isEmpty ? "the last run stopped early, and" : "the machines have started, but"
+        open.context.say("warning: \(lead) these applications have no ready pod: \(Self.list(down))")
+    }
+
+    /// Gives the pods on machines that have just started time to become ready.
+    /// - Parameter orAnywhere: whether to wait for recent pods on other machines too.
+    /// - Returns: the pods of all applications, or nil if the wait was interrupted or the API failed.
+    @discardableResult
+    func awaitStartingPods(on started: Set<String>, orAnywhere: Bool = false) async -> [PodObservation]? {
+        guard let state = await open.session.state, let cluster = try? await open.clusterAccess(state) else { return nil }
         let latest = Mutex<[PodObservation]>([])
         do {
             _ = try await Interrupt.$current.withValue(open.context.interrupt) {
@@ -114,23 +130,16 @@ struct ApplicationWatch: Sendable {
                     let isPending = pods.filter { !$0.isReady }.contains { pod in
                         started.contains(pod.node ?? "")
                             ? pod.waiting?.contains("BackOff") != true
-                            : isResumed && pod.isStarting && pod.created > since
+                            : orAnywhere && pod.isStarting && pod.created > since
                     }
                     return isPending ? nil : true
                 }
             }
         } catch {
-            // Only a warning depends on this wait, so neither an interrupt nor an API error fails the command.
-            return
+            // The callers either only warn, or read the pods again and fail then.
+            return nil
         }
-        let down = latest.withLock { $0 }.byApplication.filter { application, pods in
-            let isOnStartedMachine = pods.contains { started.contains($0.node ?? "") }
-            let isUnwatched = isOnStartedMachine || isResumed && !watched.contains(application)
-            return isUnwatched && !stopped.contains(application) && !pods.contains(where: \.isReady)
-        }.keys.sorted()
-        guard !down.isEmpty else { return }
-        let lead = started.isEmpty ? "the last run stopped early, and" : "the machines have started, but"
-        open.context.say("warning: \(lead) these applications have no ready pod: \(Self.list(down))")
+        return latest.withLock { $0 }
     }
 
     private static func list(_ applications: [Application]) -> String {

@@ -17,6 +17,8 @@ struct CommandRun {
     private var results: [OperationResult] = []
     private var hasUpgradeBackup = false
     private var wasStale = false
+    /// The machines that the command has started, and whose pods no stage has waited for.
+    private var starting: Set<String> = []
 
     private var open: ClusterSession { planner.open }
     private var session: any StateSession { open.session }
@@ -117,6 +119,7 @@ struct CommandRun {
     private mutating func applySteps(of stage: ReviewedStage) async throws {
         let planned = stage.planned
         applications.track(planned.seen)
+        starting.formUnion(planned.plan.targets(of: .startMachine).subtracting(planned.plan.targets(of: .stopMachine)))
         do {
             let report = planned.plan.isEmpty ? try await recordSizes(seenBy: planned) : try await runSteps(of: stage)
             if report != nil || results.isEmpty { results.append(OperationResult(plan: planned.plan, report: report)) }
@@ -199,7 +202,7 @@ struct CommandRun {
         guard stages.current != nil else { return nil }
         do {
             planner.protected = bounds.protectedMachines(in: try await session.known())
-            guard let bare = try await stages.plan(with: planner) else { return nil }
+            guard let bare = try await planNextStage() else { return nil }
             let planned = try await planner.annotating(bare)
             let introducesRelease = try planned.audited(with: kind.permissions).newRelease != nil
             let stage = try await ReviewedStage(
@@ -210,6 +213,16 @@ struct CommandRun {
         } catch let error as SlipwayError where error.code != .tryAgain {
             throw error.after(progress(reaching: try await session.known()))
         }
+    }
+
+    /// Only ready pods are protected, so a stage that can end pods is planned once those of the started machines are back.
+    private mutating func planNextStage() async throws -> Planned? {
+        let planned = try await stages.plan(with: planner)
+        let started = starting.subtracting(stages.failed)
+        guard let planned, !started.isEmpty, planned.seen.cluster.api.status == .ready, planned.plan.mayEndPods else { return planned }
+        starting = []
+        await applications.awaitStartingPods(on: started)
+        return try await stages.plan(with: planner)
     }
 
     /// Describes what a command that stops between two stages has done and stored.

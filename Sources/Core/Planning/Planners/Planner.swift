@@ -82,9 +82,6 @@ public enum Planner {
         } else {
             try converge.buildStart(ofEtcdOn: stoppedEtcdMachines)
         }
-        if isBlocked {
-            converge.builder.warnings.append("the API is down, so workloads are unknown: removals are planned once it responds")
-        }
         converge.builder.warnings += try EtcdUpgradeRules.warnings(input) + EvenControlPlane.warnings(for: converge.builder.steps, input)
         if !fleet.deferrals.isEmpty, input.usesExistingHosts {
             let rest =
