@@ -184,6 +184,18 @@ import Testing
         }
     }
 
+    @Test func refusalThatNeedsNoAPILeavesAStoppedClusterStopped() async throws {
+        try await Self.created.copy { harness in
+            try await stop(harness)
+            let before = try await harness.state()
+            let spec = Self.spec { $0.controlPlane.zones = ["local-b"] }
+            let previewed = try await expectError(.refused) { _ = try await preview(spec, on: harness) }
+            let applied = try await expectError(.refused) { try await reconcile(spec, on: harness) }
+            #expect(previewed.cause.contains("cannot be changed in place") && applied.cause == previewed.cause)
+            #expect(try await harness.state() == before && harness.simulator.changes.all.isEmpty)
+        }
+    }
+
     @Test func applicationThatIsStillStartingIsProtectedFromTheNextStage() async throws {
         try await Self.created.copy { harness in
             var web = Simulator.Workload("web")

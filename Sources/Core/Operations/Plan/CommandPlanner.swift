@@ -95,9 +95,7 @@ struct CommandPlanner {
     /// Returns whether a stopped cluster is started as it was. The new spec can then be reviewed against its pods before it is stored.
     private func startsWithStoredSpec(_ planned: Planned) async throws -> Bool {
         let state = planned.state
-        let controlPlane = Set(state.machines.controlPlane.map(\.name))
-        let isStopped = !controlPlane.isEmpty && planned.seen.machines { $0.power == .stopped }.isSuperset(of: controlPlane)
-        guard run.command.mayStartWithStoredSpec, isStopped, planned.plan.isDeferred, state.desired != desired else { return false }
+        guard run.command.mayStartWithStoredSpec, planned.isStopped, planned.plan.isDeferred, state.desired != desired else { return false }
         // In these cases, the cluster may start only with the new spec.
         let changesAccess = desired.spec.access != state.desired.spec.access || state.place(towards: desired) != state.place
         guard !changesAccess, !planned.plan.isDeferred(by: .controlPlaneResize), state.restoring == nil else { return false }
@@ -135,6 +133,8 @@ struct CommandPlanner {
                 planned = next
             }
         } catch let error as SlipwayError where ![.invalidSpec, .tryAgain].contains(error.code) && !first.knowsLaterStages {
+            // The prediction assumes that everything starts, so the run would refuse too. The stored spec can still start the cluster.
+            if error.code == .refused, run.command != .restore, first.isStopped, first.state.desired != desired { throw error }
             // A wrong assumption must not block the repair of a cluster that is down.
             outlook.obstacle = error
         }
@@ -178,6 +178,12 @@ struct CommandPlanner {
 }
 
 extension Planned {
+    /// Whether all control plane machines are stopped.
+    fileprivate var isStopped: Bool {
+        let controlPlane = Set(state.machines.controlPlane.map(\.name))
+        return !controlPlane.isEmpty && seen.machines { $0.power == .stopped }.isSuperset(of: controlPlane)
+    }
+
     /// Whether enough was observed to plan the later stages without assumptions. A cluster that doesn't exist yet has nothing to observe.
     var knowsLaterStages: Bool {
         state.machines.isEmpty && !state.etcd.isInitialised || Prediction.isCertain(from: seen) && !plan.takesClusterDown
