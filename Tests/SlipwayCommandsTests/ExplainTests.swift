@@ -27,7 +27,8 @@ import Testing
         try await Shell.withCluster { shell in
             let typed = ["slipway", "set", "cluster", "demo", "pools.nodes.cou"]
             let run = await shell.run(["---completion", "set", "cluster", "--", "positional@1", "4", "15"] + typed)
-            #expect(run.output == "pools.nodes.count=\n", "\(run)")
+            // ArgumentParser adds a blank line while another test of this process generates the zsh script.
+            #expect(run.output.split(whereSeparator: \.isWhitespace) == ["pools.nodes.count="], "\(run)")
         }
     }
 }
