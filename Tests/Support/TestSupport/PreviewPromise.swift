@@ -82,7 +82,7 @@ public struct PreviewPromise {
     private static func oneLine(_ text: String) -> String { text.split(whereSeparator: \.isWhitespace).joined(separator: " ") }
 }
 
-/// What a store holds for the cluster demo.
+/// A snapshot of the stored data of the cluster named `demo`.
 private struct StoreContents {
     private let state: ClusterState?
     /// The files that hold neither the state, whose form any lock may change, nor a lock or a log.
@@ -119,7 +119,7 @@ private struct StoreContents {
     }
 }
 
-/// What happens to machines. New machines are only counted, because a run may name them differently.
+/// The machine changes of a preview or a run. New machines are only counted, because a run may name them differently.
 private struct Effects {
     var created: [String: Int] = [:]
     var deleted: Set<String> = []

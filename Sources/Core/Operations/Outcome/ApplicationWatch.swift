@@ -97,7 +97,7 @@ struct ApplicationWatch: Sendable {
     /// about applications that still have no ready pod. Nothing shows whether they ran before, so they don't fail the command.
     /// - Parameter stopped: the applications that are known to have run, which are left to `verifyRunning`.
     func awaitUnwatchedApplications(after plans: [Plan], stopped: Set<Application>, isResumed: Bool) async {
-        let started = Set(plans.flatMap { $0.targets(of: .startMachine).subtracting($0.targets(of: .stopMachine)) })
+        let started = Set(plans.flatMap(\.machinesStartedFromOff))
         guard isResumed && hadAPI || !started.isEmpty, !plans.contains(where: \.takesClusterDown),
             let pods = await awaitStartingPods(on: started, orAnywhere: isResumed)
         else { return }
@@ -177,6 +177,9 @@ struct ApplicationWatch: Sendable {
 }
 
 extension Plan {
+    /// The machines that were off before the plan starts them, unlike those that it stops for a resize.
+    var machinesStartedFromOff: Set<String> { targets(of: .startMachine).subtracting(targets(of: .stopMachine)) }
+
     /// Returns the workers whose pods the plan can affect, or nil if it changes something that all pods depend on.
     fileprivate func reach(in state: ClusterState) -> Set<String>? {
         let acting = steps.filter { ![.keepRecoveryKit, .connect, .waitForAPI, .spreadDNS].contains($0.action.name) }

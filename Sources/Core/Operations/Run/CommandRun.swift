@@ -119,7 +119,7 @@ struct CommandRun {
     private mutating func applySteps(of stage: ReviewedStage) async throws {
         let planned = stage.planned
         applications.track(planned.seen)
-        starting.formUnion(planned.plan.targets(of: .startMachine).subtracting(planned.plan.targets(of: .stopMachine)))
+        starting.formUnion(planned.plan.machinesStartedFromOff)
         do {
             let report = planned.plan.isEmpty ? try await recordSizes(seenBy: planned) : try await runSteps(of: stage)
             if report != nil || results.isEmpty { results.append(OperationResult(plan: planned.plan, report: report)) }

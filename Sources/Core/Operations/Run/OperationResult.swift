@@ -10,7 +10,7 @@ public struct OperationResult: Sendable {
     public var differsFromSpec = false
     /// Whether the stored spec has changes that the command leaves to an update.
     public var leavesStoredChanges = false
-    /// What the whole run has done to machines. Set only in its last result.
+    /// The machines that the command created, resized and deleted. Only the last stage's result has them.
     public var machines = MachineTotals()
     /// The error with which the same command would be refused. Only meaningful for a preview.
     public var objection: SlipwayError?
