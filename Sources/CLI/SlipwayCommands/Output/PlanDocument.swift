@@ -24,15 +24,13 @@ struct PlanDocument: Encodable {
     func text(as format: OutputFormat, isVerbose: Bool, page: Page) throws -> String {
         try Render.text("Plan", self, as: format) {
             guard plan.stage == nil else { return PlanOutline(plan: plan, page: page).continuation }
-            let hasWork = !plan.isEmpty || plan.forecast?.steps != nil
-            return steps(isVerbose: isVerbose, page: page) + (hasWork ? store.map { "Store: \($0)\n" } ?? "" : "")
+            return steps(isVerbose: isVerbose, page: page) + (plan.hasWork ? store.map { "Store: \($0)\n" } ?? "" : "")
         }
     }
 
     /// Returns the steps of all stages as one plan.
     func steps(isVerbose: Bool, page: Page) -> String {
-        var whole = plan
-        whole.steps += plan.forecast?.steps ?? []
+        let whole = plan.withForecastSteps
         guard isVerbose else { return PlanOutline(plan: whole, page: page, updateAction: action, showsLimits: showsLimits).text }
         return PlanText(plan: whole, page: page, updateAction: action, showsLimits: showsLimits).text
     }

@@ -61,7 +61,7 @@ struct Preview: Sendable {
         defer { reportWhatIsLeft(after: result) }
         if result.report != nil {
             console.say(RunEnding(of: [result]).text)
-        } else if !isApplied, !result.plan.isEmpty || result.plan.forecast?.steps != nil {
+        } else if !isApplied, result.plan.hasWork {
             console.say("This was a preview. " + Self.nextStep(after: result, applying: next))
             if detailedExitCode { throw SilentExit.no }
         } else if result.plan.editedManifests != nil, detailedExitCode {

@@ -35,6 +35,16 @@ extension Plan {
         Set(steps.lazy.filter { $0.action.name == action }.map(\.address.name))
     }
 
+    /// Whether this stage or a later one has steps.
+    public var hasWork: Bool { !isEmpty || forecast?.steps != nil }
+
+    /// The plan with the steps of all its stages.
+    public var withForecastSteps: Plan {
+        var whole = self
+        whole.steps += forecast?.steps ?? []
+        return whole
+    }
+
     /// Whether the plan takes the whole cluster down on purpose, so that draining nodes would be pointless.
     public var takesClusterDown: Bool { intent == .stop || intent == .delete || steps.contains { $0.action.name == .restoreEtcd } }
 }

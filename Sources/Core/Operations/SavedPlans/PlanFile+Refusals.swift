@@ -47,8 +47,7 @@ extension PlanFile {
     func unreviewedLosses(of current: Plan, seen: Observation) -> String? {
         // Without a consent, the run refuses a loss anyway.
         guard let consents = drain?.consents, !consents.isEmpty else { return nil }
-        var reviewed = plan
-        reviewed.steps += plan.forecast?.steps ?? []
+        let reviewed = plan.withForecastSteps
         let losses = ConsentedLosses(of: current, seen: seen).added(since: ConsentedLosses(of: reviewed, seen: facts), under: consents)
         return losses.isEmpty ? nil : "the plan would cause losses that it didn't show: \(losses.joined(separator: "; "))"
     }

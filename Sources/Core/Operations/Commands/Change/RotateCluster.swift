@@ -197,9 +197,8 @@ public struct RotateCluster: Sendable {
     private func execute(_ run: PlanRun, in session: any StateSession, yes: Bool, preview: @Sendable (Plan) -> Void) async throws
         -> [OperationResult]
     {
-        func hasWork(_ plan: Plan) -> Bool { !plan.isEmpty || plan.forecast?.steps != nil }
-        let results = try await context.execute(run, in: session, yes: yes) { if hasWork($0) { preview($0) } }
-        return results.filter { hasWork($0.plan) }
+        let results = try await context.execute(run, in: session, yes: yes) { if $0.hasWork { preview($0) } }
+        return results.filter(\.plan.hasWork)
     }
 
     private func roll(with secrets: ClusterSecrets, drain: DrainOverrides) -> PlanRun {
