@@ -1,5 +1,6 @@
 import ClusterModel
 import Engine
+import Foundation
 import Planning
 import SimulatedCloud
 import StateStore
@@ -236,6 +237,46 @@ import Testing
             }
             try await reconcile(Self.spec { $0.pools[0].instanceType = "local.medium" }, on: harness)
             #expect(workers(harness) == ["demo-nodes-a-3", "demo-nodes-a-4"])
+        }
+    }
+
+    /// The worker hangs after its start, or its kubelet dies before the node is admitted.
+    @Test(arguments: [Action.Name.connect, .admitNode]) func brokenWorkerOfAStoppedClusterIsNotAwaited(step: Action.Name) async throws {
+        try await Self.created.copy { harness in
+            try await stop(harness)
+            harness.events.watch { [simulator = harness.simulator] event in
+                guard event.kind == .stepStarted, event.action == step, event.address?.machine == Harness.worker else { return }
+                simulator.machine(Harness.worker) { machine in
+                    if step == .connect { machine.hangs = true } else { machine.services[.kubelet] = "failed" }
+                }
+            }
+            try await reconcile(Self.spec { $0.pools[0].instanceType = "local.medium" }, on: harness)
+            #expect(workers(harness) == ["demo-nodes-a-3", "demo-nodes-a-4"])
+            let events = harness.events.all
+            let failure = try #require(events.firstIndex { $0.kind == .stepFailed && $0.action == step })
+            let lastOther = try #require(events[..<failure].last { $0.kind == .stepDone })
+            #expect(events[failure].message.contains("after the rest of the cluster"))
+            #expect(events[failure].time.timeIntervalSince(lastOther.time) < 35)
+        }
+    }
+
+    @Test func rerunAfterAKilledStartWaitsForTheStartedPods() async throws {
+        try await Self.created.copy { harness in
+            var web = Simulator.Workload("web")
+            web.startSeconds = 90
+            harness.simulator.network(try await harness.uid) { [web] network in
+                network.pods = []
+                network.deploy(web, on: ["demo-nodes-a-1", "demo-nodes-a-2"])
+            }
+            try await stop(harness)
+            let spec = Self.spec { $0.pools[0].count = 0 }
+            harness.events.watch { [interrupt = harness.interrupt] in if $0.kind == .runFinished { interrupt.request() } }
+            await #expect(throws: (any Error).self) { try await reconcile(spec, on: harness) }
+            var context = harness.context
+            context.interrupt = Interrupt()
+            let error = try await expectError(.refused) { _ = try await ReconcileCluster(context)("demo", spec: spec, yes: true) { _ in } }
+            #expect(error.cause.contains("Deployment default/web"), "\(error)")
+            #expect(workers(harness) == ["demo-nodes-a-1", "demo-nodes-a-2"])
         }
     }
 

@@ -101,7 +101,10 @@ package struct ClusterClients: Sendable {
         let stepGuards: [(any StepGuard)?] = [
             guards.gate, check(before: .delete), SoakGuard(guards.soaks, cluster: cluster), cluster.stepGuard, check(before: .drain),
         ]
-        return drivers.mapValues { GuardedDriver($0, guards: stepGuards.compactMap(\.self)) }
+        return drivers.mapValues { driver in
+            let guarded = GuardedDriver(driver, guards: stepGuards.compactMap(\.self))
+            return guards.leaving?.limiting(guarded) ?? guarded
+        }
     }
 
     /// Runs `work` and closes the connections, even if it fails.

@@ -1,4 +1,5 @@
 import ClusterModel
+import Drivers
 import PlanAudit
 import Planning
 
@@ -23,6 +24,7 @@ struct CommandPlanner {
 
     func plan() async throws -> CommandPlan {
         var (first, stages) = try await firstStage()
+        if try await awaitRestartedApplications(before: first) { (first, stages) = try await firstStage() }
         var outlook = try await predict(after: first, in: stages)
         stages.leaving = leavingWorkers(in: outlook, after: first)
         if !stages.unrepaired(in: first).isEmpty, let again = try await stages.plan(with: planner(reusing: first)) {
@@ -69,6 +71,20 @@ struct CommandPlanner {
         }
         stages.prepend(Stages.Stage(planner: Self.start, command: run.command, formerSpec: planned.state.desired))
         return (try await stages.plan(with: self.planner(reusing: planned)) ?? planned, stages)
+    }
+
+    /// Only ready pods are protected, so a plan that can end pods waits for those that an interrupted start has left starting.
+    /// - Returns: whether there were any.
+    private func awaitRestartedApplications(before first: Planned) async throws -> Bool {
+        guard run.command.awaitsApplications, first.plan.mayEndPods, first.seen.cluster.api.status == .ready else { return false }
+        let running = first.seen.machines(where: \.runsPods)
+        let starting = (first.seen.cluster.workload?.pods ?? []).filter { $0.isStarting && !$0.isReady && running.contains($0.node ?? "") }
+        guard !starting.isEmpty, let stopped = try await open.notes().stoppedApplications.map(Set.init) else { return false }
+        let nodes = starting.filter { $0.application.map(stopped.contains) == true }.compactMap(\.node)
+        guard !nodes.isEmpty else { return false }
+        open.context.say("waiting for the applications that ran before the cluster was stopped")
+        await ApplicationWatch(open: open, command: run.command, desired: desired, drain: run.drain).awaitStartingPods(on: Set(nodes))
+        return true
     }
 
     /// Returns nil if the opening stage has nothing to do.

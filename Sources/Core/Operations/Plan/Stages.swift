@@ -52,6 +52,11 @@ struct Stages {
         return leaving.intersection(down.union(failed)).intersection(kept)
     }
 
+    /// Returns the leaving workers that the plan brings back, and that the command can do without if they don't come.
+    func skippable(in planned: Planned) -> Set<String> {
+        leaving.subtracting(failed).intersection(planned.seen.machines(of: planned.state) { $0.power == .stopped })
+    }
+
     /// Moves on after a plan has been applied. A deferred plan's stage is planned again.
     /// - Throws: `.unreachable` if a stage stays deferred.
     mutating func advance(after planned: Planned) throws {

@@ -152,6 +152,7 @@ struct CommandRun {
         try await applications.recordBaseline(before: planned.plan, seen: planned.seen)
         var reviewed = stage.reviewed
         reviewed.baseline = applications.baseline
+        reviewed.leaving = stages.skippable(in: planned)
         do {
             return try await open.run(reviewed, operation: kind.name)
         } catch let failure as RunFailure {

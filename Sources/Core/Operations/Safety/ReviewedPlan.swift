@@ -10,6 +10,8 @@ struct ReviewedPlan: Sendable {
     let drain: DrainOverrides
     /// The baseline that the run is held to.
     var baseline: Baseline?
+    /// The workers that a later stage of the command deletes.
+    var leaving: Set<String> = []
 
     fileprivate init(_ audited: AuditedPlan, of planned: Planned) {
         plan = audited.plan

@@ -12,13 +12,14 @@ package struct RunGuards: Sendable {
     let applications: ApplicationGuard?
     let soaks: SoakTimes?
     let check: UserCheck.Runner?
+    let leaving: LeavingWorkers?
     /// Returns the problems of the control plane and of one machine.
     let problems: @Sendable (_ machine: String) async throws -> [String]
     let blockers: ClusterDriver.DrainCheck
 
     /// A rehearsal has only simulated machines, and no workloads to protect.
     package static let forRehearsal = RunGuards(
-        seen: nil, drain: DrainOverrides(), gate: nil, applications: nil, soaks: nil, check: nil, problems: { _ in [] },
+        seen: nil, drain: DrainOverrides(), gate: nil, applications: nil, soaks: nil, check: nil, leaving: nil, problems: { _ in [] },
         blockers: { _, _ in [] })
 }
 

@@ -21,6 +21,7 @@ extension ClusterSession {
             seen: seen, drain: reviewed.drain, gate: DisruptionGate(for: plan, api: clients.api, cloud: cloud),
             applications: ApplicationGuard(for: plan, seen: seen, baseline: reviewed.baseline, drain: reviewed.drain),
             soaks: SoakTimes(of: plan, state: state, spec: state.desired.spec, seen: seen, drain: reviewed.drain), check: context.check,
+            leaving: LeavingWorkers(reviewed.leaving, in: plan),
             problems: { try await problems($0, leaving: leaving, broken: degraded, checks: checks) },
             blockers: { try await checks.blockers(toDraining: $0, state: $1) })
     }

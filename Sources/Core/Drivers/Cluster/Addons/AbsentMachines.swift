@@ -9,6 +9,8 @@ package struct AbsentMachines: Sendable {
     /// The machines that were down when the plan was created, and that it doesn't start.
     private var down: Set<String> = []
     private var started: Set<String> = []
+    /// The machines that the plan removes, and whose kubelet or container runtime is down.
+    private var broken: Set<String> = []
     /// The machines whose existing hosts didn't respond when the plan was created.
     private(set) var silent: Set<String> = []
     /// A signal for each machine that the plan removes.
@@ -24,9 +26,12 @@ package struct AbsentMachines: Sendable {
         silent = seen.cloud.silentMachines
         let unreached = removed.subtracting(seen.machines { $0.login == .works })
         down = seen.machines { $0.power == .stopped }.union(unreached).subtracting(started)
+        broken = removed.intersection(seen.machines(where: \.isKubeletKnownDown)).subtracting(started)
     }
 
     func isDown(_ machine: String) -> Bool { down.contains(machine) }
+    /// Returns whether no pod will start on the machine during the run.
+    func startsNoPods(_ machine: String) -> Bool { isDown(machine) || broken.contains(machine) }
     func planStarts(_ machine: String) -> Bool { started.contains(machine) }
     func planRemoves(_ machine: String) -> Bool { removals[machine] != nil }
 

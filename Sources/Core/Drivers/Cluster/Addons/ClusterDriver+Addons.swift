@@ -121,7 +121,7 @@ extension ClusterDriver {
     /// Unpins images that are no longer needed, so that kubelet can remove them when the disk fills up.
     private func releaseImages(_ state: ClusterState) async throws {
         guard let images else { return }
-        let machines = state.machines.values.filter { $0.providerID != nil && $0.isNode && !absent.isDown($0.name) }
+        let machines = state.machines.values.filter { $0.providerID != nil && $0.isNode && !absent.startsNoPods($0.name) }
         _ = try await machines.concurrentMap { machine in
             // An unreachable machine catches up on its next image import.
             try? await absent.unlessRemoved(machine.name) { try await images.release(on: machine.name, state: state) }
@@ -140,7 +140,7 @@ extension ClusterDriver {
         guard let images else { return [] }
         let spec = state.desired.spec
         let all = state.machines.values.filter { $0.providerID != nil && !spec.images(of: addon, on: $0.role, for: version).isEmpty }
-        let machines = all.filter { !absent.isDown($0.name) }
+        let machines = all.filter { !absent.startsNoPods($0.name) }
         if !machines.isEmpty { context.progress("copying its images to \(TerminalText.counted(machines.count, "machine"))") }
         let missed = try await machines.concurrentMap { machine -> String? in
             let name = machine.name
@@ -162,7 +162,7 @@ extension ClusterDriver {
             // A machine imports all images when Slipway starts its kubelet.
             return awaitsUpgrade || absent.planStarts(name) ? nil : name
         }
-        return (all.map(\.name).filter(absent.isDown) + missed.compactMap(\.self)).sorted()
+        return (all.map(\.name).filter(absent.startsNoPods) + missed.compactMap(\.self)).sorted()
     }
 
     /// Returns whether an error means that the machine has gone down since the plan was created.
