@@ -10,6 +10,7 @@ from pathlib import Path
 from typing import Any
 
 Object = dict[str, Any]
+INTERRUPTED = "Interrupted"
 
 
 class API:
@@ -100,6 +101,11 @@ def condition_of(item: Object, kind: str) -> Object:
 def app_of(pod: Object) -> str | None:
     """Returns None for the pods with which Slipway pulls images."""
     return pod["metadata"].get("labels", {}).get("app")
+
+
+def works(pod: Object) -> bool:
+    """Returns whether the pod is ready, or has been and only waits for something that will pass."""
+    return is_ready(pod) or condition_of(pod, "Ready").get("reason") == INTERRUPTED and "deletionTimestamp" not in pod["metadata"]
 
 
 def is_ready(pod: Object) -> bool:

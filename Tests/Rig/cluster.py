@@ -1,6 +1,7 @@
 """A cluster of simulated machines on the real control plane, and Slipway's commands on it."""
 
 import json
+import re
 import shutil
 import subprocess
 import threading
@@ -14,7 +15,7 @@ from control_plane import TIED, ControlPlane
 from herds import Operator
 from kubelet import Kubelets
 from monitor import Monitor
-from workloads import KINDS, PRIORITIES, App, collection
+from workloads import KINDS, MISSING_IMAGE, PRIORITIES, App, collection
 
 CORE = ("pods", "events", "secrets")
 
@@ -26,6 +27,12 @@ class Run:
 
     def says(self, words: str) -> bool:
         return words in " ".join(self.text.split())
+
+    @property
+    def plan(self) -> Object:
+        """The first plan in the output of a command with `-o json`."""
+        documents = (json.JSONDecoder().raw_decode(self.text, start.start())[0] for start in re.finditer("^{", self.text, re.MULTILINE))
+        return next(document for document in documents if "steps" in document)
 
 
 class Cluster:
@@ -108,13 +115,26 @@ class Cluster:
             self.transcript.append(str(app))
             for item in app.objects():
                 self.api.send("POST", collection(item["kind"], self.namespace), item)
+                if item["kind"] == "ResourceQuota":
+                    self.await_quota(app.name)
         wait_until("the applications have started", lambda: all(map(self.has_started, self.apps.values())))
         self.monitor.begin(self.apps.values())
+
+    def await_quota(self, name: str) -> None:
+        path = f"{collection('ResourceQuota', self.namespace)}/{name}"
+
+        def is_enforced() -> bool:
+            quota = self.api.send("GET", path)
+            return quota["status"].get("hard") == quota["spec"]["hard"] and "used" in quota["status"]
+
+        wait_until("the quota is enforced", is_enforced)
 
     def has_started(self, app: App) -> bool:
         pods = self.pods(app.name)
         waiting = sum(condition_of(pod, "PodScheduled").get("status") == "False" for pod in pods)
         started = sum(pod["status"]["phase"] != "Pending" and "deletionTimestamp" not in pod["metadata"] for pod in pods)
+        if app.depends_on and not waiting and any(map(is_ready, self.pods(app.depends_on))) and not all(map(is_ready, pods)):
+            return False
         return waiting + started == len(pods) and (len(pods) >= app.replicas or waiting > 0)
 
     def make_unready(self, app: App, pod: str) -> None:
@@ -124,6 +144,20 @@ class Cluster:
 
     def patch(self, app: App, change: Object) -> None:
         self.api.send("PATCH", f"{collection(app.kind, self.namespace)}/{app.name}", change)
+
+    def release(self, app: App, is_broken: bool = False) -> None:
+        """Deploys a new version, as its owner would."""
+        container = app.template()["spec"]["containers"][0]
+        container["image"] = MISSING_IMAGE if is_broken else f"none.invalid/none:{time.time_ns()}"
+        self.patch(app, {"spec": {"template": {"spec": {"containers": [container]}}}})
+
+    def read(self, app: App) -> Object:
+        return self.api.send("GET", f"{collection(app.kind, self.namespace)}/{app.name}")
+
+    def is_rolled_out(self, app: App) -> bool:
+        live = self.read(app)
+        counts = {live["status"].get(name) for name in ("replicas", "updatedReplicas", "readyReplicas")}
+        return live["status"].get("observedGeneration") == live["metadata"]["generation"] and counts == {app.replicas}
 
     def scale(self, app: App, replicas: int) -> None:
         app.replicas = replicas
@@ -144,7 +178,7 @@ class Cluster:
                 text += line
                 if kill_at(line):
                     process.kill()
-        shown = "" if "json" in arguments and process.returncode == 0 else text
+        shown = "" if "json" in arguments and "--yes" not in arguments and process.returncode == 0 else text
         self.transcript.append(f"pods: {', '.join(places)}\n$ slipway {verb} {' '.join(arguments)}\n{shown}exit code {process.returncode}")
         return Run(process.returncode, text)
 
@@ -157,8 +191,7 @@ class Cluster:
         self.require("set", *[f"pools.{pool}.instanceType=local.{size}" for pool in pools or ["nodes"]])
 
     def preview(self) -> Object:
-        text = self.require("rolling-update", "-o", "json").text
-        return json.JSONDecoder().raw_decode(text[text.index("{"):])[0]
+        return self.require("rolling-update", "-o", "json").plan
 
     def roll(self, *flags: str, kill_at: Callable[[str], object] = lambda _: False) -> Run:
         return self.slipway("rolling-update", "--yes", *flags, kill_at=kill_at)

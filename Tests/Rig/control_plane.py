@@ -15,7 +15,7 @@ from api import API, wait_until
 
 # A prefix for commands that must end with this process, even if it is killed.
 TIED = [shutil.which("setpriv") or "setpriv", "--pdeathsig", "KILL"]
-CONTROLLERS = "deployment,replicaset,statefulset,daemonset,job,disruption,nodelifecycle,podgc"
+CONTROLLERS = "deployment,replicaset,statefulset,daemonset,job,disruption,nodelifecycle,podgc,resourcequota"
 
 
 def end_with_parent() -> None:

@@ -5,8 +5,8 @@ import time
 from dataclasses import dataclass
 from pathlib import Path
 
-from api import API, Object, app_of
-from workloads import HOST, POOL, App
+from api import API, INTERRUPTED, Object, app_of, is_ready
+from workloads import HOST, MISSING_IMAGE, POOL, App
 
 MEBIBYTES = {"local.small": 2048, "local.medium": 4096, "local.large": 8192}
 RESERVED = 384
@@ -24,6 +24,11 @@ class Container:
     run_time: float
     can_start: bool
     reported: object = None
+    was_ready: bool = False
+
+
+def has_missing_image(pod: Object) -> bool:
+    return pod["spec"]["containers"][0]["image"] == MISSING_IMAGE
 
 
 class Kubelets:
@@ -44,6 +49,7 @@ class Kubelets:
     def step(self, pods: list[Object]) -> None:
         self.report_nodes()
         leaders: dict[str, str] = {}
+        available = {app_of(pod) for pod in pods if is_ready(pod)}
         for pod in pods:
             metadata, node = pod["metadata"], pod["spec"].get("nodeName")
             path = f"/api/v1/namespaces/{metadata['namespace']}/pods/{metadata['name']}"
@@ -58,20 +64,26 @@ class Kubelets:
                 continue
             app = self.apps[metadata["labels"]["app"]]
             is_standby = leaders.setdefault(app.name, metadata["uid"]) != metadata["uid"] and app.has_standbys
-            container = self.containers.setdefault(metadata["uid"], Container(time.time() + app.start_time, app.run_time, app.can_start))
+            can_start = app.can_start and not has_missing_image(pod)
+            container = self.containers.setdefault(metadata["uid"], Container(time.time() + app.start_time, app.run_time, can_start))
             state, restarts = self.state(container, app)
-            is_ready = state == "running" and self.is_running(node) and not is_standby and metadata["name"] not in app.unready
-            if state != "starting" and container.reported != (state, restarts, is_ready):
-                change = {"metadata": {"resourceVersion": metadata["resourceVersion"]}, "status": self.status(state, restarts, is_ready)}
+            is_healthy = state == "running" and self.is_running(node) and not is_standby and metadata["name"] not in app.unready
+            is_interrupted = time.time() < app.spell_end or app.depends_on not in (None, *available)
+            ready = is_healthy and not is_interrupted
+            reason = INTERRUPTED if is_healthy and is_interrupted and container.was_ready else None
+            if state != "starting" and container.reported != (state, restarts, ready, reason):
+                status = self.status(state, restarts, ready, reason)
+                change = {"metadata": {"resourceVersion": metadata["resourceVersion"]}, "status": status}
                 if self.api.send("PATCH", f"{path}/status", change):
-                    container.reported = (state, restarts, is_ready)
+                    container.reported = (state, restarts, ready, reason)
+                    container.was_ready |= ready
 
     def pull(self, pod: Object, path: str) -> None:
         """Reports on a pod whose command doesn't exist."""
         if "containerStatuses" in pod["status"]:
             return
         self.pulls.append(pod["spec"]["nodeName"])
-        if self.has_images:
+        if self.has_images and not has_missing_image(pod):
             phase, container = "Failed", {"imageID": IMAGE_ID, "state": {"terminated": {"exitCode": 128, "reason": "StartError"}}}
         else:
             phase, container = "Pending", {"state": {"waiting": {"reason": "ErrImagePull", "message": "manifest unknown"}}}
@@ -88,7 +100,7 @@ class Kubelets:
         return "running" if into < container.run_time else "crashed", int(restarts)
 
     @staticmethod
-    def status(state: str, restarts: int, is_ready: bool) -> Object:
+    def status(state: str, restarts: int, ready: bool, reason: str | None) -> Object:
         phase, current = {
             "running": ("Running", {"running": {"startedAt": now()}}),
             "finished": ("Succeeded", {"terminated": {"exitCode": 0}}),
@@ -97,9 +109,9 @@ class Kubelets:
         }[state]
         last = {"terminated": {"exitCode": 1}} if restarts or state == "crashed" else {}
         return {
-            "phase": phase, "conditions": [{"type": "Ready", "status": str(is_ready), "lastTransitionTime": now()}],
+            "phase": phase, "conditions": [{"type": "Ready", "status": str(ready), "reason": reason, "lastTransitionTime": now()}],
             "containerStatuses": [
-                {"name": "main", "imageID": IMAGE_ID, "ready": is_ready, "restartCount": restarts, "state": current, "lastState": last}]}
+                {"name": "main", "imageID": IMAGE_ID, "ready": ready, "restartCount": restarts, "state": current, "lastState": last}]}
 
     def is_running(self, name: str) -> bool:
         return name in self.machines and name not in self.lost and self.machines[name]["record"]["status"] == "running"
@@ -123,8 +135,8 @@ class Kubelets:
             self.reported[name] = (record["instanceType"], is_up)
             memory = MEBIBYTES[record["instanceType"]]
             status = {
-                "capacity": {"cpu": "2", "memory": f"{memory}Mi", "pods": "110"},
-                "allocatable": {"cpu": "1900m", "memory": f"{memory - RESERVED}Mi", "pods": "110"},
+                "capacity": {"cpu": "2", "memory": f"{memory}Mi", "ephemeral-storage": "9Gi", "pods": "110"},
+                "allocatable": {"cpu": "1900m", "memory": f"{memory - RESERVED}Mi", "ephemeral-storage": "9Gi", "pods": "110"},
                 "conditions": [{"type": "Ready", "status": "True" if is_up else "Unknown", "lastHeartbeatTime": now()}],
                 "addresses": [{"type": "InternalIP", "address": record["address"]}],
                 "nodeInfo": {"kubeletVersion": f"v{machine.get('kubeletRelease')}"}}

@@ -1,14 +1,17 @@
-"""Counts each application's ready pods after every change of a pod. It knows nothing of Slipway."""
+"""Counts each application's ready pods after every change of a pod. It knows nothing of Slipway.
+
+A pod still counts while its database is down, or during a short unready spell. Only its end would be Slipway's doing.
+"""
 
 from collections import Counter
 from collections.abc import Iterable
 
-from api import API, Object, Watch, app_of, is_ready
+from api import API, Object, Watch, app_of, works
 from workloads import App
 
 
 def count_ready(pods: list[Object]) -> Counter[str]:
-    return Counter(pod["metadata"]["labels"]["app"] for pod in pods if is_ready(pod))
+    return Counter(pod["metadata"]["labels"]["app"] for pod in pods if works(pod))
 
 
 class Monitor:

@@ -3,16 +3,20 @@
 A seed fixes the cluster, the workload, the change and the disturbance. Kubernetes adds randomness of its own.
 """
 
-import itertools
 from random import Random
 
 from api import Object, holds_within
-from cluster import Cluster, Run
+from cluster import Cluster
 from kubelet import MEBIBYTES, RESERVED
+from teams import Team
 from workloads import App
 
 SIZES = ["small", "medium", "large"]
-FAULTS = ["unannounced outage", "false success", "wrong refusal", "error"]
+FAULTS = [
+    "unannounced outage", "broken promise", "false success", "wrong refusal", "stopped by a healthy deploy", "promised a second pod",
+    "silent about a CronJob", "rollout left behind", "error"]
+# This fits on any node but a small one.
+NIGHTLY_MEBIBYTES = 2500
 
 
 def generate_apps(random: Random, pools: dict[str, tuple[int, str]]) -> list[App]:
@@ -39,6 +43,24 @@ def generate_apps(random: Random, pools: dict[str, tuple[int, str]]) -> list[App
     return apps
 
 
+def generate_services(random: Random) -> list[App]:
+    """Returns small applications that depend on others, on a quota or on a lock."""
+    def small(name: str, replicas: int, kind: str = "Deployment", **fields: object) -> App:
+        return App(name, replicas, kind, mebibytes=0, millicores=0, **fields)
+
+    apps = []
+    if random.random() < 0.5:
+        apps.append(small("db", 1, "StatefulSet", start_time=random.choice([0.3, 1])))
+        apps.append(small("api", random.choice([1, 1, 2]), depends_on="db", start_time=random.choice([0.3, 2])))
+    if random.random() < 0.5:
+        apps.append(small("blog", 1, start_time=1.5, quota=random.choice([None, None, 1, 2])))
+    if random.random() < 0.1:
+        apps.append(small("leader", 1, has_standbys=True))
+    if random.random() < 0.3:
+        apps.append(App("nightly", 0, "CronJob", mebibytes=NIGHTLY_MEBIBYTES))
+    return apps
+
+
 def generate_change(random: Random, pools: dict[str, tuple[int, str]]) -> list[str]:
     assignments = []
     for name in random.sample(list(pools), random.randint(1, len(pools))):
@@ -49,24 +71,9 @@ def generate_change(random: Random, pools: dict[str, tuple[int, str]]) -> list[s
         if not shrinks or random.random() < 0.5:
             assignments.append(f"pools.{name}.instanceType=local.{random.choice([other for other in SIZES if other != size])}")
         style = random.choices([[], ["strategy=inPlace"], ["maxSurge=0", "maxUnavailable=1"]], [8, 1, 1])[0]
+        style += ["soak=30s"] * (random.random() < 0.3)
         assignments += [f"pools.{name}.update.{setting}" for setting in style]
     return assignments
-
-
-def disturbed_roll(cluster: Cluster, random: Random, web: App) -> Run:
-    disturbance, moment, lines = random.choice(["nothing", "kill", "kill", "scale", "deploy"]), random.randint(2, 16), itertools.count()
-
-    def disturb(line: str) -> bool:
-        if "-node" not in line or next(lines) != moment:
-            return False
-        cluster.transcript.append(f"disturbance: {disturbance} at {line.strip()}")
-        if disturbance == "scale":
-            cluster.scale(web, 4)
-        if disturbance == "deploy":
-            cluster.patch(web, {"spec": {"template": {"metadata": {"annotations": {"release": "2"}}}}})
-        return disturbance == "kill"
-
-    return cluster.roll(kill_at=disturb)
 
 
 def is_refusal_right(cluster: Cluster, refused: list[Object]) -> bool:
@@ -89,28 +96,59 @@ def roll(cluster: Cluster, seed: int) -> list[str]:
     cluster.create(**pools)
     if random.random() < 0.3:
         cluster.deploy(App("agent", sum(counts), "DaemonSet", mebibytes=150, priority="high"))
-    web = App("web", 2, mebibytes=0, millicores=0)
-    cluster.deploy(web, *generate_apps(random, pools))
+    cluster.deploy(App("web", random.choice([2, 4]), mebibytes=0, millicores=0, start_time=1), *generate_apps(random, pools))
+    cluster.deploy(*generate_services(random))
     cluster.require("set", *generate_change(random, pools))
     # A preemption may have been under way.
     cluster.deploy()
-    before, plan = cluster.workers(), cluster.preview()
-    outages = plan.get("outages", [])
-    if refused := [outage for outage in outages if outage["needsConsent"]]:
+    before, preview = cluster.workers(), cluster.preview()
+    if refused := [outage for outage in preview.get("outages", []) if outage["needsConsent"]]:
         assert cluster.roll().code == 77 and cluster.workers() == before, "the command didn't refuse as its preview said"
         return ["refused"] + ([] if is_refusal_right(cluster, refused) else ["wrong refusal"])
-    is_warned = warns_of_a_wait(plan)
-    run = disturbed_roll(cluster, random, web)
-    if run.code < 0:
-        # The rerun has its own preview. It may find a budget used up: Kubernetes holds an interrupted eviction for two real minutes.
-        plan = cluster.preview()
-        outages += plan.get("outages", [])
-        is_warned |= warns_of_a_wait(plan)
-        run = cluster.roll()
-    found = [("rolled" if run.code == 0 else "stuck") + (" after a warning" if is_warned else " without a warning")]
-    if run.code == 0 and cluster.monitor.harmed():
-        found.append("false success")
-    announced = {outage["application"]["name"] for outage in outages if outage["cause"] != "blocked"}
-    if cluster.monitor.dips.keys() - announced:
-        found.append("unannounced outage")
-    return found
+    team = Team(cluster, random)
+    runs = [team.roll()]
+    if runs[0].code < 0:
+        # The rerun has its own plan. It may find a budget used up: Kubernetes holds an interrupted eviction for two real minutes.
+        runs.append(team.roll())
+    plans = [run.plan for run in runs]
+    last = runs[-1]
+    is_warned = any(map(warns_of_a_wait, plans))
+    if last.code == 0:
+        outcome = "rolled" + (" after a warning" if is_warned else " without a warning")
+    elif team.broken:
+        outcome = "stuck after a broken deploy"
+    else:
+        outcome = "stuck" + (" after a warning" if is_warned else " without a warning")
+    faults = broken_promises(cluster, team, plans)
+    if last.code == 0 and team.harmed():
+        faults.append("false success")
+    if last.code != 0 and not is_warned and team.is_blamed(last):
+        faults.append("stopped by a healthy deploy")
+    if last.code == 0 and strands_the_cron_job(cluster, before) != any("/nightly" in text for text in preview["warnings"]):
+        faults.append("silent about a CronJob")
+    if has_unfinished_move(cluster, team):
+        faults.append("rollout left behind")
+    return [outcome, *faults]
+
+
+def broken_promises(cluster: Cluster, team: Team, plans: list[Object]) -> list[str]:
+    announced = {outage["application"]["name"] for plan in plans for outage in plan.get("outages", []) if outage["cause"] != "blocked"}
+    promised = {app["name"] for plan in plans for app in plan.get("startsFirst", [])}
+    # A rerun's plan stands for itself, but an owner's healthy deploy is no reason to announce downtime.
+    excused = announced - team.spared_by_a_healthy_deploy(plans)
+    down = team.dips() - excused
+    faults = ["broken promise"] * bool(down & promised) + ["unannounced outage"] * bool(down - promised)
+    if any(cluster.apps[name].quota == 1 for name in promised):
+        faults.append("promised a second pod")
+    return faults
+
+
+def strands_the_cron_job(cluster: Cluster, before: dict[str, str]) -> bool:
+    return "nightly" in cluster.apps and set(before.values()) != {"small"} and set(cluster.workers().values()) == {"small"}
+
+
+def has_unfinished_move(cluster: Cluster, team: Team) -> bool:
+    """Returns whether a Deployment still tries to replace a pod for Slipway."""
+    uids = {pod["metadata"]["uid"] for pod in cluster.pods() if "deletionTimestamp" not in pod["metadata"]}
+    deployments = [cluster.read(app) for app in cluster.apps.values() if app.kind == "Deployment" and app is not team.deployed]
+    return any(item["spec"]["template"]["metadata"].get("annotations", {}).get("slipway.dev/replaced-pod") in uids for item in deployments)
