@@ -68,7 +68,7 @@ import Testing
         let search = #"[?)]*\.(contains|has(Prefix|Suffix)|split|(firstR|r)ange|(first|whole)Match|matches|replacing|components)\b"#
         #expect(try Self.lines(matching: #"\b([hH]int|remedy|suggestion|advice|warning|doing)\??(\.text)?"# + search).map(\.text) == [])
         let fromOtherPrograms: Set = [
-            "APIHealth+Progress", "ExplainedPods", "HelmChange", "PodStarts", "ProbeRules+Pods", "ProbeRules+Traffic",
+            "APIHealth+Progress", "ExplainedPods", "HelmChange", "PodStarts", "ProbeRules+Pods", "ProbeRules+Traffic", "QuotaCheck",
             "Validation+Kubernetes", "YAMLSyntaxProblem",
         ]
         // The logs of earlier runs have nothing but text.

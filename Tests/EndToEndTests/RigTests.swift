@@ -9,7 +9,8 @@ struct RigTests {
     /// None of these waits for a timeout.
     private static let dailyStories = [
         "type-too-small", "strict-spread", "rerun-keeps-the-quorum", "pod-fits-only-during-the-surge", "compressed-lists", "single-replica",
-        "image-is-gone",
+        "image-is-gone", "api-outlives-its-database", "deploy-before-the-plan", "quota-allows-no-second-pod", "pending-revision",
+        "cron-job-fits-nowhere", "failed-check-harms-no-other-pool",
     ]
     private static let dailyChartStories = ["same-as-helm", "release-loses-nothing"]
     private static let otherChartStories = [
@@ -19,7 +20,7 @@ struct RigTests {
 
     @Test("rolls keep applications available, or say beforehand that they won't")
     func rollsMatchTheirPreviews() async throws {
-        try await run(TestDepth.isLong ? ["--lanes", "2", "stories"] + (1...300).map(String.init) : ["--speed", "4"] + Self.dailyStories)
+        try await run(TestDepth.isLong ? ["--lanes", "3", "stories"] + (1...300).map(String.init) : ["--speed", "4"] + Self.dailyStories)
     }
 
     @Test("a rehearsal never says that a cluster survives a loss that takes an application down", .tier(.long))

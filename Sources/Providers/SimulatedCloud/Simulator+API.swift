@@ -133,6 +133,9 @@ private struct SimulatedAPI: ClusterAccess {
     func metrics() async throws -> String { try await reading("metrics") { $0.metrics ?? "" } }
     func close() async {}
 
+    /// The simulator has no CronJobs and no revisions.
+    func podTemplates() async throws -> [PodTemplate] { [] }
+
     func probe(_ request: APIProbeRequest) async throws -> String? {
         if case .authorize(let user, let verb, let resource) = request {
             return try await reading("access review of \(user)") {

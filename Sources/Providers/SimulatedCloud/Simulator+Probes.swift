@@ -52,9 +52,9 @@ extension Simulator.Network {
     static let testServiceAddress = IPv4Address(rawValue: 0x0A60_0063)
 
     private static let listedKinds = [
-        "apiservices": "APIService", "events": "Event", "endpointslices": "EndpointSlice", "jobs": "Job",
+        "apiservices": "APIService", "deployments": "Deployment", "events": "Event", "endpointslices": "EndpointSlice", "jobs": "Job",
         "namespaces": "Namespace", "networkpolicies": "NetworkPolicy", "persistentvolumes": "PersistentVolume", "pods": "Pod",
-        "serviceaccounts": "ServiceAccount",
+        "resourcequotas": "ResourceQuota", "serviceaccounts": "ServiceAccount",
         "mutatingwebhookconfigurations": "MutatingWebhookConfiguration", "services": "Service", "storageclasses": "StorageClass",
         "validatingwebhookconfigurations": "ValidatingWebhookConfiguration",
     ]

@@ -31,11 +31,11 @@ import Testing
         pods.withLock { $0 = [first, late] }
         try await applications.reserve([first], for: .drain, wait(on: "a"))
 
-        #expect(try await applications.evictable(among: [late], wait(on: "b")).allowed == [])
-        #expect(try await applications.evictable(among: [first], wait(on: "a")).allowed == [first])
+        #expect(try await applications.verdict(on: [late], wait(on: "b")).held.count == 1)
+        #expect(try await applications.verdict(on: [first], wait(on: "a")).held.isEmpty)
         pods.withLock { $0 = [late] }
-        #expect(try await applications.evictable(among: [late], wait(on: "b")).allowed == [])
+        #expect(try await applications.verdict(on: [late], wait(on: "b")).held.count == 1)
         pods.withLock { $0 = [late, Self.pod("web-3", on: "c")] }
-        #expect(try await applications.evictable(among: [late], wait(on: "b")).allowed == [late])
+        #expect(try await applications.verdict(on: [late], wait(on: "b")).held.isEmpty)
     }
 }

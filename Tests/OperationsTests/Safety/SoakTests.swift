@@ -71,6 +71,40 @@ import Testing
         }
     }
 
+    @Test func rerunAfterAFailedSoakKeepsTheDrainTimeout() async throws {
+        try await Self.created.copy { harness in
+            var context = harness.context
+            let uid = try await harness.uid
+            context.emit = { event in
+                guard event.message.hasPrefix("soaking for") else { return }
+                harness.simulator.network(uid) { $0.pods[$0.pods.count - 1].isReady = false }
+            }
+            await #expect(throws: RunFailure.self) { _ = try await roll(UpdateSpec(), context) }
+            let start = harness.clock.now
+            await #expect(throws: RunFailure.self) { _ = try await roll(UpdateSpec(drainTimeout: Seconds(20)), context) }
+            #expect(harness.clock.now.timeIntervalSince(start) < 120)
+        }
+    }
+
+    @Test(arguments: styles) func interruptedLastSoakIsRepeated(update: UpdateSpec) async throws {
+        try await Self.created.copy { harness in
+            var context = harness.context
+            let soaks = CallLog()
+            context.interrupt = Interrupt()
+            context.emit = { [interrupt = context.interrupt] event in
+                if event.message.hasPrefix("soaking for") { soaks.add(event.message) }
+                if soaks.all.count == 3 { interrupt.request() }
+            }
+            await #expect(throws: (any Error).self) { _ = try await roll(update, context) }
+            let start = harness.clock.now
+            _ = try await roll(update, harness.context)
+            let end = harness.clock.now
+            #expect(end.timeIntervalSince(start) >= 600)
+            _ = try await roll(update, harness.context)
+            #expect(harness.clock.now.timeIntervalSince(end) < 60)
+        }
+    }
+
     @Test(arguments: styles) func lateFailureCostsOnePodEvenAfterARerun(update: UpdateSpec) async throws {
         try await Self.created.copy { harness in
             var context = harness.context

@@ -133,6 +133,17 @@ import Testing
         #expect(drain.next(pods: [job], now: start + 606) == .done)
     }
 
+    @Test(arguments: [true, false]) func podWithoutAControllerIsAwaitedOnlyIfItEndsByItself(runsOnce: Bool) {
+        var drain = drain()
+        var task = pod("build", kind: nil) { $0.traits = .init(runsOnce: runsOnce) }
+        let refusal = Drain.Move.refuse([.init(pod: task, why: "no controller will re-create it", flag: "--delete-unmanaged-pods")])
+        #expect(drain.next(pods: [task], now: start) == (runsOnce ? .wait : refusal))
+        #expect(drain.next(pods: [task], now: start + 60) == refusal)
+        task.phase = "Succeeded"
+        var patient = self.drain()
+        #expect(patient.next(pods: [task], now: start + 6) == .evict([task]))
+    }
+
     @Test func heldPodDoesNotUseUpTheTimeout() {
         var drain = drain()
         let pods = [pod("last")]

@@ -13,7 +13,8 @@ import Testing
             namespace: "shop", name: "web-1", uid: "old", node: "a", phase: "Running", isReady: true, podIP: nil, labels: [:],
             claims: claims)
         let application = Application(namespace: "shop", kind: "Deployment", name: "web", apiVersion: apiVersion)
-        return RolloutPolicy(of: application, controller: Self.deployment.merging(change)).obstacle(toReplacing: pod, budgets: [])
+        return RolloutPolicy(of: application, controller: Self.deployment.merging(change)).obstacle(
+            toReplacing: pod, among: [pod], budgets: [])
     }
 
     @Test func strategyIsResolvedForOneReplica() {
@@ -32,12 +33,38 @@ import Testing
         #expect(obstacle([:], apiVersion: "gateway.example.com/v1") == .kind)
     }
 
-    @Test func onlySlipwaysOwnRolloutIsContinued() {
-        func rollout(replacing uid: JSONValue) -> JSONValue {
-            ["status": ["replicas": 2], "spec": ["template": ["metadata": ["annotations": .object([RolloutPolicy.annotation: uid])]]]]
+    @Test func onlyAnOwnersStuckRolloutIsAnObstacle() {
+        func rollout(replacing uid: JSONValue, reason: JSONValue) -> JSONValue {
+            [
+                "status": ["replicas": 2, "conditions": [["type": "Progressing", "reason": reason]]],
+                "spec": ["template": ["metadata": ["annotations": .object([RolloutPolicy.annotation: uid])]]],
+            ]
         }
-        #expect(obstacle(rollout(replacing: "old")) == nil)
-        #expect(obstacle(rollout(replacing: "older")) == .unfinished)
-        #expect(obstacle(["metadata": ["generation": 3]]) == .unfinished)
+        let stuck = rollout(replacing: "older", reason: "ProgressDeadlineExceeded")
+        #expect(obstacle(stuck) == .stuck)
+        #expect(obstacle(stuck.merging(["metadata": ["generation": 3]])) == nil, "a fix has just been deployed")
+        #expect(obstacle(rollout(replacing: "older", reason: "ReplicaSetUpdated")) == nil)
+        #expect(obstacle(rollout(replacing: "old", reason: "ProgressDeadlineExceeded")) == nil)
+    }
+
+    @Test func ownerCanOptOut() {
+        #expect(obstacle(["metadata": ["annotations": ["slipway.dev/start-first": "false"]]]) == .optedOut)
+        #expect(obstacle(["metadata": ["annotations": ["slipway.dev/start-first": "true"]]]) == nil)
+    }
+
+    @Test func statefulSetRollsOutUntilItsDueMembersAreUpdated() {
+        let cases: [(strategy: JSONValue, current: JSONValue, updated: JSONValue, isRollingOut: Bool)] = [
+            (["type": "RollingUpdate"], "new", 2, false), (["type": "RollingUpdate"], "old", 3, true),
+            (["type": "OnDelete"], "old", 0, false),
+            (["rollingUpdate": ["partition": 2]], "old", 0, true), (["rollingUpdate": ["partition": 2]], "old", 1, false),
+        ]
+        for item in cases {
+            let object: JSONValue = [
+                "spec": ["replicas": 3, "updateStrategy": item.strategy],
+                "status": ["currentRevision": item.current, "updateRevision": "new", "updatedReplicas": item.updated],
+            ]
+            let policy = RolloutPolicy(of: Application(namespace: "shop", kind: "StatefulSet", name: "db"), controller: object)
+            #expect(policy.isRollingOut == item.isRollingOut, "\(item)")
+        }
     }
 }

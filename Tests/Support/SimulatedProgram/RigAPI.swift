@@ -19,6 +19,7 @@ struct RigAPI: ClusterAccess {
     func pods(namespace: String, labels: [String: String]) async throws -> [PodObservation] {
         try await real.pods(namespace: namespace, labels: labels).map(onFastClock)
     }
+    func podTemplates() async throws -> [PodTemplate] { try await real.podTemplates() }
     func disruptionBudgets() async throws -> [DisruptionBudget] { try await real.disruptionBudgets() }
     func disruptionBudgets(namespace: String) async throws -> [DisruptionBudget] { try await real.disruptionBudgets(namespace: namespace) }
     func patch(path: String, _ patch: JSONValue) async throws { try await real.patch(path: path, patch) }
@@ -40,7 +41,7 @@ struct RigAPI: ClusterAccess {
 
     func get(path: String) async throws -> JSONValue? {
         let ofTrials = ["/apis/apps/", "/apis/batch/", "/apis/admissionregistration.k8s.io/", "/apis/\(Self.operatorGroup)"]
-        guard ofTrials.contains(where: path.hasPrefix) || path.contains("/services/") else {
+        guard ofTrials.contains(where: path.hasPrefix) || path.contains("/services/") || path.hasSuffix("/resourcequotas") else {
             let isOfMachines = ["/apis/coordination.k8s.io/", "/apis/storage.k8s.io/", "/apis/apiregistration.k8s.io/"].contains(
                 where: path.hasPrefix)
             let isOfObjects =
@@ -60,7 +61,12 @@ struct RigAPI: ClusterAccess {
     func removeFinalizers(of object: JSONValue) async throws { try await simulated.removeFinalizers(of: object) }
     func rewrite(path: String) async throws { try await simulated.rewrite(path: path) }
     func metrics() async throws -> String { try await simulated.metrics() }
-    func probe(_ request: APIProbeRequest) async throws -> String? { try await simulated.probe(request) }
+    func probe(_ request: APIProbeRequest) async throws -> String? {
+        guard case .createPod(let pod) = request, pod["metadata"]?["namespace"]?.text?.hasPrefix("trial-") == true else {
+            return try await simulated.probe(request)
+        }
+        return try await real.probe(request)
+    }
     func log(of pod: PodObservation, container: String, lines: Int) async throws -> [String] {
         try await simulated.log(of: pod, container: container, lines: lines)
     }
@@ -68,7 +74,7 @@ struct RigAPI: ClusterAccess {
     func close() async { await real.close() }
 
     private func server(of object: JSONValue) -> any ClusterAccess {
-        object["kind"] == "Pod" || object["apiVersion"]?.text == Self.operatorGroup ? real : objects
+        object["kind"] == "Pod" || object["kind"] == "ReplicaSet" || object["apiVersion"]?.text == Self.operatorGroup ? real : objects
     }
 
     private var objects: any ClusterAccess { rig.hasObjects == true ? real : simulated }

@@ -10,7 +10,11 @@ extension PlanText {
         guard let all = plan.startsFirst else { return [] }
         let shown = all.prefix(isBrief ? 10 : .max).map { "\($0.namespace)/\($0.name)" }
         let names = shown.joined(separator: ", ") + (shown.count < all.count ? " and \(all.count - shown.count) more" : "")
-        return [wrap("Deployments with one replica get a rollout, which starts the new pod first: \(names)", width: page.textWidth)]
+        let lines = [
+            "Deployments with one replica get a rollout, which starts the new pod first: \(names)",
+            "Each move adds a revision, so a later rollback needs --to-revision",
+        ]
+        return lines.map { wrap($0, width: page.textWidth) }
     }
 
     private func turns(isBrief: Bool) -> [String] {

@@ -32,6 +32,8 @@ public struct Outage: Codable, Sendable, Equatable {
     public var needsConsent: Bool
     /// A change that avoids the outage, if the forecast has found one.
     public var remedy: Advice?
+    /// True if the reason may be gone by the time of the drain, which then starts a new pod first after all.
+    @Transient public var mayPass: Bool?
 
     public init(application: Application, cause: Cause, pods: [String], nodes: [String], explanation: String, needsConsent: Bool) {
         self.application = application

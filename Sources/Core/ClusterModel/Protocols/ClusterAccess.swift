@@ -15,6 +15,8 @@ public protocol ClusterAccess: Sendable {
     func pods(namespace: String, labels: [String: String]) async throws -> [PodObservation]
     /// Returns the pods that are bound to a node, in all namespaces. An empty name lists the pods that have no node yet.
     func pods(onNode node: String) async throws -> [PodObservation]
+    /// Returns the templates of all CronJobs and StatefulSets, and of the Deployments that are scaled to zero.
+    func podTemplates() async throws -> [PodTemplate]
     func disruptionBudgets() async throws -> [DisruptionBudget]
     func disruptionBudgets(namespace: String) async throws -> [DisruptionBudget]
     /// Requests the eviction of exactly this pod, once. Throws only if there is no response, or for an error that `EvictionResult` doesn't

@@ -28,7 +28,8 @@ public struct ComputeResources: Codable, Sendable, Hashable {
         "Ki": 0x1p10, "Mi": 0x1p20, "Gi": 0x1p30, "Ti": 0x1p40, "Pi": 0x1p50, "Ei": 0x1p60,
     ]
 
-    private static func value(of quantity: String) -> Double? {
+    /// Returns the value of a Kubernetes quantity, or nil if it is invalid or negative.
+    public static func value(of quantity: String) -> Double? {
         let suffix = quantity.suffix(quantity.reversed().prefix(while: \.isLetter).count)
         guard let factor = suffixes[suffix], let number = Double(quantity.dropLast(suffix.count)), number >= 0 else { return nil }
         return number * factor

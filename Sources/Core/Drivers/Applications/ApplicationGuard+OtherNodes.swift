@@ -24,7 +24,9 @@ extension ApplicationGuard {
     /// - Returns: whether a pod was evicted.
     func evictCrashingPods(of status: ApplicationStatus, _ wait: ApplicationWait) async throws -> Bool {
         let crashing = (status.pods ?? []).filter { pod in
-            pod.crash != nil && !pod.isReady && !pod.isEnding && DrainVerdict(pod, options: wait.drain) == .evict
+            guard pod.crash != nil, !pod.isReady, !pod.isEnding, DrainVerdict(pod, options: wait.drain) == .evict else { return false }
+            // A pod that has worked before may crash only because its database is down.
+            return harmed.entries[status.application]?.isReplacement(pod) == true || !isInterrupted(pod, status)
         }
         var hasEvicted = false
         for (node, pods) in Dictionary(grouping: crashing, by: { $0.node ?? "" }) where workingNodes.contains(node) {

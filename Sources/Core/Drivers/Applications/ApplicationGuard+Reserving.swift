@@ -71,7 +71,7 @@ extension ApplicationGuard {
             && statuses.contains { status in
                 let own = (status.pods ?? []).filter { $0.node == wait.node }
                 return state.ledger.isLast(status, on: wait.node) || status.needs.losesOneAtATime && own.count > 1
-                    || own.contains { startsFirst($0, status, wait) }
+                    || own.contains { mayStartFirst($0, status, wait) }
             }
     }
 
@@ -99,48 +99,77 @@ extension ApplicationGuard {
         }
     }
 
-    /// Splits the pods into those that may be evicted now, and those that their applications can't do without yet.
-    func evictable(
-        among due: [PodObservation], _ wait: ApplicationWait
-    ) async throws -> (
-        allowed: [PodObservation], held: [(pod: PodObservation, obstacle: ApplicationWait.Obstacle)], statuses: [ApplicationStatus]
-    ) {
-        let node = wait.node
+    /// The reason why an application can't do without one of its pods yet.
+    struct Held {
+        var obstacle: ApplicationWait.Obstacle
+        /// Whether the pod only waits for a replacement, and not for its turn.
+        var isLast = false
+    }
+
+    struct Verdict {
+        var statuses: [Application: ApplicationStatus]
+        /// By the pod's UID.
+        var held: [String: Held]
+    }
+
+    /// Reads the applications of pods that are due for eviction, and finds the pods that they can't do without yet.
+    func verdict(on due: [PodObservation], _ wait: ApplicationWait) async throws -> Verdict {
         let groups = state.withLock { state in due.filter(state.ledger.mayServe) }.guarded
-        let statuses = try await read(groups.mapValues(\.count), wait)
-        try await checkSurvivors(of: statuses, wait)
-        var held: [(pod: PodObservation, obstacle: ApplicationWait.Obstacle)] = state.withLock { state in
-            var held: [(pod: PodObservation, obstacle: ApplicationWait.Obstacle)] = []
-            for status in statuses {
-                let pods = groups[status.application] ?? []
-                if let other = state.ledger.earlierHolder(of: status, before: node), !isAnnounced(status.application, on: node) {
-                    let problem = Self.turnProblem(status, first: other)
-                    held += pods.map { ($0, .pods(status, problem, isProgressing: !state.failed.contains(other))) }
-                    continue
-                }
-                state.ledger.reserve(pods, status, on: node)
-                if state.ledger.nodesWithoutKubelet.contains(node), state.earlierPods[node]?[status.application] == nil {
-                    state.earlierPods[node, default: [:]][status.application] = status.pods.map { Set($0.map(\.uid)) }
-                }
-                let staying = status.pods?.contains { pod in
-                    pod.node == node && state.ledger.isUp(pod) && !pods.contains { $0.uid == pod.uid }
-                }
-                guard !isAnnounced(status.application, on: node) else { continue }
-                // A replacement may have to wait for a node that this run has cordoned.
-                let isBusy = state.ledger.hasReservations(besides: state.failed.union([node]))
-                let last = state.ledger.isLast(status, on: node) && staying != true ? pods.max { $0.name < $1.name } : nil
-                let usual = harmed.entries[status.application]?.ready ?? 0
-                for pod in pods {
-                    let problem =
-                        pod.uid == last?.uid ? Self.lastPodProblem(status, on: node) : state.ledger.claimTurn(of: pod, status, usual: usual)
-                    if let problem { held.append((pod, .pods(status, problem, isProgressing: isBusy))) }
-                }
+        var counts = groups.mapValues(\.count)
+        if workingNodes.contains(wait.node) {
+            let unready = due.filter { !$0.isReady }.byApplication
+            counts.merge(unready.mapValues { _ in 0 }) { ready, _ in ready }
+        }
+        let statuses = try await read(counts, wait)
+        let serving = statuses.filter { groups[$0.application] != nil }
+        try await checkSurvivors(of: serving, wait)
+        var held: [String: Held] = state.withLock { state in
+            var held: [String: Held] = [:]
+            for status in serving {
+                held.merge(reserveAndHold(groups[status.application] ?? [], status, on: wait.node, in: &state)) { first, _ in first }
             }
             return held
         }
-        for (index, item) in held.enumerated() { held[index].obstacle = try await addressing(item.obstacle, wait) ?? item.obstacle }
-        let kept = Set(held.map { $0.pod.uid })
-        return (due.filter { !kept.contains($0.uid) }, held, statuses)
+        for (uid, item) in held.sorted(by: { $0.key < $1.key }) {
+            held[uid]?.obstacle = try await addressing(item.obstacle, wait) ?? item.obstacle
+        }
+        return Verdict(statuses: statuses.keyed(by: \.application), held: held)
+    }
+
+    /// Reserves an application's ready pods on the node, and returns those that have to stay for now.
+    private func reserveAndHold(_ pods: [PodObservation], _ status: ApplicationStatus, on node: String, in state: inout State) -> [String:
+        Held]
+    {
+        func holdingAll(because problem: String, isProgressing: Bool) -> [String: Held] {
+            Dictionary(uniqueKeysWithValues: pods.map { ($0.uid, Held(obstacle: .pods(status, problem, isProgressing: isProgressing))) })
+        }
+        let application = status.application
+        if let other = state.ledger.earlierHolder(of: status, before: node), !isAnnounced(application, on: node) {
+            return holdingAll(because: Self.turnProblem(status, first: other), isProgressing: !state.failed.contains(other))
+        }
+        state.ledger.reserve(pods, status, on: node)
+        if state.ledger.nodesWithoutKubelet.contains(node), state.earlierPods[node]?[application] == nil {
+            state.earlierPods[node, default: [:]][application] = status.pods.map { Set($0.map(\.uid)) }
+        }
+        guard !isAnnounced(application, on: node) else { return [:] }
+        if status.isReplacingMembers, workingNodes.contains(node) {
+            return holdingAll(because: "\(application) is rolling out, and may end another member at any moment", isProgressing: true)
+        }
+        // A replacement may have to wait for a node that this run has cordoned.
+        let isBusy = state.ledger.hasReservations(besides: state.failed.union([node]))
+        let due = Set(pods.map(\.uid))
+        let hasStayingPod = status.pods?.contains { $0.node == node && state.ledger.isUp($0) && !due.contains($0.uid) } == true
+        let last = state.ledger.isLast(status, on: node) && !hasStayingPod ? pods.max { $0.name < $1.name } : nil
+        let usual = harmed.entries[application]?.ready ?? 0
+        var held: [String: Held] = [:]
+        for pod in pods {
+            if pod.uid == last?.uid {
+                held[pod.uid] = Held(obstacle: .pods(status, Self.lastPodProblem(status, on: node), isProgressing: isBusy), isLast: true)
+            } else if let problem = state.ledger.claimTurn(of: pod, status, usual: usual) {
+                held[pod.uid] = Held(obstacle: .pods(status, problem, isProgressing: isBusy))
+            }
+        }
+        return held
     }
 
     /// Waits until the pods that a drain has left on the node may be stopped with it.

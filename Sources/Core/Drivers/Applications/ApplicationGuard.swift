@@ -37,8 +37,6 @@ package final class ApplicationGuard: Sendable {
         var undrained: [String: Set<Application>]
         /// For each node without kubelet, the UIDs of the pods that its applications had before the first eviction.
         var earlierPods: [String: [Application: Set<String>]] = [:]
-        /// The applications for which this run has begun a rollout.
-        var rolledOut: Set<Application> = []
         /// Requested, and replaced, whenever a reservation or a restart ends.
         var change = Interrupt()
     }
@@ -58,7 +56,9 @@ package final class ApplicationGuard: Sendable {
     /// The outages that can't be avoided. The preview has shown them.
     let announced: [Application: Outage]
     /// The applications whose only pod the preview has announced to be evicted.
-    private let evictedFirst: Set<Application>
+    let singlePodOutages: [Application: Outage]
+    /// The applications whose new pod the preview has promised to start first.
+    private let startingFirst: Set<Application>
     private let onlyEvicts: Bool
     let state: Mutex<State>
 
@@ -76,7 +76,8 @@ package final class ApplicationGuard: Sendable {
             (plan.outages ?? []).filter { [.noOtherNode, .nowhereToGo].contains($0.cause) && !$0.needsConsent }
                 .map { ($0.application, $0) },
             uniquingKeysWith: { first, _ in first })
-        evictedFirst = Set((plan.outages ?? []).filter { $0.cause == .singleReplica }.map(\.application))
+        singlePodOutages = (plan.outages ?? []).filter { $0.cause == .singleReplica }.keyed(by: \.application)
+        startingFirst = Set(plan.startsFirst ?? [])
         onlyEvicts = drain.onlyEvicts == true
         let known = Set((seen?.cloud.machines ?? []).map(\.name)).union(plan.targets(of: .deleteMachine))
         let withoutKubelet = servingNodes.intersection(machines(where: \.lacksKubelet))
@@ -117,11 +118,29 @@ package final class ApplicationGuard: Sendable {
             && announced[status.application] == nil
     }
 
-    /// Returns whether a rollout replaces the pod, unless a disruption budget forbids that. A rollout that the user has begun since the
-    /// preview is waited for.
-    func startsFirst(_ pod: PodObservation, _ status: ApplicationStatus, _ wait: ApplicationWait) -> Bool {
-        protectsSinglePod(of: status, on: wait.node) && !evictedFirst.contains(status.application) && wait.uses(\.startFirst)
-            && [nil, .unfinished].contains(status.policy.obstacle(toReplacing: pod, budgets: []))
+    func promise(to application: Application) -> PodMove.Promise {
+        if startingFirst.contains(application) { return .startsFirst }
+        return singlePodOutages[application] == nil ? .nothing : .downtime
+    }
+
+    /// Returns whether a rollout is likely to replace the pod, so that it needs room on another node.
+    func mayStartFirst(_ pod: PodObservation, _ status: ApplicationStatus, _ wait: ApplicationWait) -> Bool {
+        protectsSinglePod(of: status, on: wait.node) && promise(to: status.application) != .downtime && wait.uses(\.startFirst)
+            && status.policy.obstacle(toReplacing: pod, among: status.activePods, budgets: []) == nil
+    }
+
+    /// Returns whether an unready pod belongs to an application that has fewer ready pods than it needs, and had them earlier in the
+    /// change. A drain causes that itself, when it evicts something that the application depends on.
+    func isInterrupted(_ pod: PodObservation, _ status: ApplicationStatus) -> Bool {
+        let application = status.application
+        guard pod.phase == "Running", workingNodes.contains(pod.node ?? ""), let pods = status.pods else { return false }
+        guard status.wanted > 0, !application.isDaemonSet, announced[application] == nil else { return false }
+        let (ready, readyInThisRun) = state.withLock { (pods.count(where: $0.ledger.isUp), $0.ledger.usualCount(of: application)) }
+        // A killed run leaves its baseline, or at least its rollout.
+        let entry = harmed.entries[application]
+        let readyInEarlierRun = entry?.isReplacement(pod) == false ? entry?.ready ?? 0 : 0
+        let usual = max(readyInThisRun, readyInEarlierRun, status.policy.replacedPod == pod.uid ? 1 : 0)
+        return ready < min(usual, max(1, status.needs.minimum(usual: usual)))
     }
 
     /// Changes the state, and wakes the steps that wait for their turn if that may have come.

@@ -10,8 +10,10 @@ package struct ApplicationStatus: Sendable {
     package let policy: RolloutPolicy
     /// True for a custom resource that doesn't say how many pods it wants. Then it seems to want those that it has.
     var isCountGuessed = false
-    /// The `nodeName` in the controller's pod template. A pod doesn't show whether that or the scheduler chose its node.
-    package var templateNode: String?
+    /// The `spec` of the controller's pod template.
+    var templateSpec: JSONValue?
+    /// The labels that the controller selects its pods by.
+    var selector: [String: String] = [:]
     /// The reasons why pods that Kubernetes calls ready are listed here as unready, by UID.
     var doubts: [String: String] = [:]
     /// The pods that haven't finished, or nil if so many are ready that they weren't listed.
@@ -26,6 +28,18 @@ package struct ApplicationStatus: Sendable {
     package var ready: Int { pods?.count(where: \.isServing) ?? reportedReady }
     package var isRunning: Bool { pods?.contains(where: \.isServing) ?? true }
 
+    /// The `nodeName` in the controller's pod template. A pod doesn't show whether that or the scheduler chose its node.
+    package var templateNode: String? { templateSpec?["nodeName"]?.text }
+    /// The pods that aren't terminating.
+    var activePods: [PodObservation] { (pods ?? []).filter { !$0.isEnding } }
+    var progress: RolloutPolicy.Progress { policy.progress(among: pods ?? []) }
+
+    /// Whether a StatefulSet's healthy rollout has members left to replace.
+    var isReplacingMembers: Bool {
+        guard let revision = policy.statefulSetRevision, wanted > 1, progress == .progressing else { return false }
+        return activePods.contains(where: revision.changes)
+    }
+
     /// A pod that should be ready and isn't.
     var unreadyPod: PodObservation? { pods?.newestUnready }
 
@@ -35,20 +49,19 @@ package struct ApplicationStatus: Sendable {
         let owner = try await cluster.owner(of: application)
         var status = Self(needs: Availability(of: application, wanted: 0), policy: RolloutPolicy(of: application, controller: owner))
         guard owner?["metadata"]?["annotations"]?[Application.exemptionAnnotation]?.text != "true" else { return nil }
-        var labels: [String: String] = [:]
         if application.path != nil {
             guard let owner else { return nil }
             let (spec, counts) = (owner["spec"], owner["status"])
             status.needs.wanted = application.isDaemonSet ? counts?["desiredNumberScheduled"]?.number ?? 0 : Rollout(owner).wanted
             status.needs.minReadySeconds = spec?["minReadySeconds"]?.number ?? 0
             status.needs.isOrdered = spec?["podManagementPolicy"] == "OrderedReady"
-            status.templateNode = spec?["template"]?["spec"]?["nodeName"]?.text
+            status.templateSpec = spec?["template"]?["spec"]
+            status.selector = spec?["selector"]?["matchLabels"]?.members.compactMapValues(\.text) ?? [:]
             status.reportedReady = counts?[application.isDaemonSet ? "numberAvailable" : "availableReplicas"]?.number ?? 0
             // The count lags, which won't do where a single member matters.
             guard status.reportedReady <= listedPods + discounting || application.kind == "StatefulSet" else { return status }
-            labels = spec?["selector"]?["matchLabels"]?.members.compactMapValues(\.text) ?? [:]
         }
-        let pods = try await cluster.pods(namespace: application.namespace, labels: labels)
+        let pods = try await cluster.pods(namespace: application.namespace, labels: status.selector)
             .filter { $0.application == application && !$0.isFinished }
         status.pods = pods
         if application.path == nil {

@@ -25,7 +25,13 @@ private struct ApplicationStepGuard: StepGuard {
         {
             try await applications.harmed.awaitRecovery(cluster.wait(on: node, context))
         }
-        let outcome = try await next()
+        let outcome: StepOutcome
+        do {
+            outcome = try await next()
+        } catch  where [.cordonNode, .drainNode].contains(step.action.name) && (error as? SlipwayError)?.retry != .transient {
+            applications.change { $0.ledger.releaseUntouched(on: node) }
+            throw error
+        }
         if step.terminatesPods { applications.recordDown(node) }
         if step.action.name == .admitNode { applications.recordUp(node) }
         if case .machine(.startServices(let services)) = step.action, services.contains(.kubelet) {

@@ -15,6 +15,11 @@ struct ApplicationWait: Sendable {
         /// Something that waiting doesn't change.
         case final(ApplicationStatus, String)
 
+        /// The application whose pods have to become ready.
+        var status: ApplicationStatus? {
+            if case .pods(let status, _, _, _) = self { status } else { nil }
+        }
+
         var problem: String {
             switch self {
             case .turn(_, let text), .delay(let text, _), .pods(_, let text, _, _), .final(_, let text): text
@@ -37,6 +42,8 @@ struct ApplicationWait: Sendable {
     var drain = DrainOptions()
     /// The seconds for which the API may be down, for example while its only server restarts.
     var outageTimeout = 120.0
+    /// The most seconds that pods get to become ready, whatever their state.
+    var podTimeLimit = Double.infinity
 
     func uses(_ setting: KeyPath<UpdateSpec, Bool?>) -> Bool { state.desired.spec.uses(setting, on: state.machines[node]) }
 
@@ -49,6 +56,7 @@ struct ApplicationWait: Sendable {
         var start = context.run.now()
         var lastAnswer = start
         var scheduling = SchedulingRetry()
+        var rollouts = RolloutProgress()
         while true {
             do {
                 guard let obstacle = try await RunContext.waiting(check) else { return true }
@@ -60,10 +68,13 @@ struct ApplicationWait: Sendable {
                     continue
                 }
                 lastAnswer = context.run.now()
+                if !givesUp, let status = obstacle.status, let advance = rollouts.lastAdvance(of: status, now: lastAnswer) {
+                    start = max(start, advance)
+                }
                 let waited = lastAnswer.timeIntervalSince(start)
                 if givesUp, waited >= Double(drain.timeout.value) { return false }
                 if !givesUp { try await refuseIfOverdue(obstacle, doing: doing, waited: waited) }
-                if case .pods(let status, _, _, _) = obstacle { try await scheduling.retryIfDue(status, waited: waited, self) }
+                if let status = obstacle.status { try await scheduling.retryIfDue(status, waited: waited, self) }
             } catch let error as SlipwayError where error.retry == .transient {
                 guard context.run.now().timeIntervalSince(lastAnswer) < outageTimeout else { throw error }
                 lines.report(error.cause)
@@ -85,7 +96,7 @@ struct ApplicationWait: Sendable {
         case .pods(let status, let problem, let isProgressing, let controller):
             let isStarting = isProgressing || status.pods?.contains { !$0.isReady && $0.isStarting } != false
             let timeout = (isStarting ? ClusterDriver.pullTimeout : ClusterDriver.readyTimeout) / .seconds(1)
-            let left = timeout + Double(status.needs.minReadySeconds) - waited
+            let left = min(timeout, podTimeLimit) + Double(status.needs.minReadySeconds) - waited
             let controller = controller ?? status.pods?.first?.controller
             guard left > 0 else {
                 throw await status.refusal(doing: doing, problem: problem, controller: controller, state: state, cluster: cluster)

@@ -45,8 +45,11 @@ final class HarmedApplications: Sendable {
     /// - Parameter isNodeLeaving: whether the Node is deleted next, which may be all that some pods wait for.
     /// - Throws: `.refused` if an application doesn't recover in time.
     func awaitRecovery(isNodeLeaving: Bool = false, _ wait: ApplicationWait) async throws {
+        var wait = wait
+        // No step of this run is bringing these pods back, so the user may not want to wait long.
+        wait.podTimeLimit = Double(wait.drain.timeout.value)
         do {
-            try await wait.until("waiting for applications to recover from the change") {
+            try await wait.until("waiting for applications to recover from the change") { [wait] in
                 let open = suspects.withLock { $0 }
                 let found = try await Harm.find(
                     among: open.sorted().compactMap { entries[$0] }, in: wait.cluster, now: wait.context.run.now())

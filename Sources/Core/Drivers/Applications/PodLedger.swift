@@ -27,6 +27,8 @@ struct PodLedger: Sendable {
     var nodesWithoutKubelet: Set<String>
     /// The number of each application's pods that were unschedulable when the plan was created. They may fit only during a surge.
     private let unscheduled: [Application: Int]
+    /// The most ready pods that each application has had when the plan was created, or when a node reserved some.
+    private var usualCounts: [Application: Int]
     /// The number of times that a reservation has ended.
     private(set) var releases = 0
 
@@ -35,7 +37,11 @@ struct PodLedger: Sendable {
         self.stoppedNodes = stoppedNodes
         self.nodesWithoutKubelet = nodesWithoutKubelet
         unscheduled = pods.filter(\.isUnschedulable).byApplication.mapValues(\.count)
+        let down = stoppedNodes.union(nodesWithoutKubelet)
+        usualCounts = pods.filter { !down.contains($0.node ?? "") }.guarded.mapValues(\.count)
     }
+
+    func usualCount(of application: Application) -> Int { usualCounts[application] ?? 0 }
 
     func applications(on node: String) -> Set<Application> { applicationsByNode[node] ?? [] }
 
@@ -122,6 +128,7 @@ struct PodLedger: Sendable {
         let unready = status.pods?.filter { !isUp($0) }.map { ($0.uid, (node: $0.node, created: $0.created)) } ?? []
         var account = accounts[status.application] ?? Account(expected: ready, unready: Dictionary(unready) { first, _ in first })
         account.expected = max(account.expected, ready)
+        usualCounts[status.application] = max(usualCount(of: status.application), ready)
         account.controller = pods.first?.controller ?? account.controller
         account.reserved[node, default: []].formUnion(pods.map(\.uid))
         accounts[status.application] = account
@@ -139,6 +146,13 @@ struct PodLedger: Sendable {
         applicationsByNode[node]?.remove(application)
         if applicationsByNode[node]?.isEmpty == true { applicationsByNode[node] = nil }
         if accounts[application]?.reserved.isEmpty == true { accounts[application] = nil }
+    }
+
+    /// Frees the reservations of a node whose drain has failed, for the applications that haven't lost a pod there.
+    mutating func releaseUntouched(on node: String) {
+        for application in applications(on: node) where ended.isDisjoint(with: accounts[application]?.reserved[node] ?? []) {
+            release(application, on: node)
+        }
     }
 
     /// Stops expecting replacements for the node's reserved pods, such as those of a DaemonSet on a node that is removed.

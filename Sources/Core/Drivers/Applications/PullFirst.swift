@@ -1,6 +1,7 @@
 import Bootstrap
 import ClusterModel
 import Foundation
+import Planning
 
 /// Has other nodes pull the images of one node's single pods before those are evicted. The old disk may have an image's last copy.
 struct PullFirst {
@@ -29,11 +30,13 @@ struct PullFirst {
         (self.wait, self.nodes, self.machines) = (wait, nodes, machines)
     }
 
+    func isDone(_ pod: PodObservation) -> Bool { pulls[pod.uid]?.pods.isEmpty == true }
+
     /// Begins the pull, or checks on it.
     /// - Returns: what the pod waits for, or nil if it may be evicted.
     /// - Throws: `.refused` if a node can't get or run one of the images.
-    mutating func pull(for pod: PodObservation) async throws -> String? {
-        let pull = if let known = pulls[pod.uid] { known } else { try await begin(pod) }
+    mutating func pull(for pod: PodObservation, of status: ApplicationStatus) async throws -> String? {
+        let pull = if let known = pulls[pod.uid] { known } else { try await begin(pod, of: status) }
         pulls[pod.uid] = pull
         var failure: String?
         for helper in pull.pods {
@@ -66,7 +69,7 @@ struct PullFirst {
         pulls = [:]
     }
 
-    private func begin(_ pod: PodObservation) async throws -> Pull {
+    private func begin(_ pod: PodObservation, of status: ApplicationStatus) async throws -> Pull {
         var pull = Pull(start: wait.context.run.now())
         guard let original = try await wait.cluster.get(pod.reference), let old = try await wait.cluster.node(wait.node) else {
             return pull
@@ -76,11 +79,12 @@ struct PullFirst {
         pull.runningImages = Set(statuses.compactMap { $0["imageID"]?.text })
         let destinations = await destinations(of: pod, from: old)
         if destinations.isEmpty { wait.context.warn("the images of \(pod.title) weren't pulled first: no other node can take it now") }
+        let replacement = Self.replacement(of: original, pod, status)
         let cluster = RetryingAccess(access: wait.cluster, run: wait.context.run)
         for (number, node) in destinations.enumerated() {
             // A LimitRange may demand more than nothing.
             for copiesResources in [false, true] {
-                let helper = PullPod(for: original, on: node, number: number, copiesResources: copiesResources)
+                let helper = PullPod(for: replacement, on: node, number: number, copiesResources: copiesResources)
                 do {
                     try await cluster.delete(helper.object)
                     try await cluster.apply(helper.object)
@@ -93,6 +97,13 @@ struct PullFirst {
             }
         }
         return pull
+    }
+
+    /// Returns the pod with the containers that its controller will give the next one. Without a pending change, the running pod shows
+    /// those best, because it has passed through admission.
+    private static func replacement(of original: JSONValue, _ pod: PodObservation, _ status: ApplicationStatus) -> JSONValue {
+        guard status.policy.statefulSetRevision?.changes(pod) == true, let template = status.templateSpec else { return original }
+        return original.merging(["spec": JSONValue.object(["initContainers": []]).merging(template)])
     }
 
     /// Returns the nodes that the scheduler prefers, beginning with the emptiest: the node's successor, and the newest of its pool.

@@ -15,8 +15,6 @@ package final class SoakGuard: StepGuard {
         var failure: SlipwayError?
     }
 
-    private static let interval = 5.0
-
     private let cluster: ClusterDriver
     private let applications: ApplicationGuard
     private let times: [String: Seconds]
@@ -59,62 +57,43 @@ package final class SoakGuard: StepGuard {
     private func soak(_ node: String, _ context: StepContext) async throws {
         guard let time = times[node] else { return }
         let watched = state.withLock { $0.unproven.union($0.moved[node] ?? []) }
-        let end = context.run.now().addingTimeInterval(Double(time.value))
-        try await cluster.keepFromAutoscaler(node, until: end, context)
-        context.progress("soaking for \(time): watching \(TerminalText.counted(watched.count, "application"))")
-        var ready: [String: PodObservation] = [:]
-        var lastAnswer = context.run.now()
-        while true {
-            // A soak can outlast a client certificate.
-            let wait = try await cluster.wait(on: node, context)
-            do {
-                ready = try await RunContext.waiting { [ready] in try await check(watched, wereReady: ready, wait) }
-                lastAnswer = context.run.now()
-                if lastAnswer >= end { break }
-            } catch let error as SlipwayError where error.retry == .transient {
-                guard context.run.now().timeIntervalSince(lastAnswer) < wait.outageTimeout else { throw error }
+        var soak = Soak(of: watched, for: time, applications, start: context.run.now())
+        try await cluster.keepFromAutoscaler(node, until: soak.end, context)
+        var protectedUntil = soak.end
+        do {
+            try await soak.run(in: context) { end in
+                // A deploy can prolong the soak beyond the protection.
+                if end.timeIntervalSince(protectedUntil) > AutoscalerMarks.protectionTime / 2 {
+                    try await cluster.keepFromAutoscaler(node, until: end, context)
+                    protectedUntil = end
+                }
+                return try await cluster.wait(on: node, context)
             }
-            try await context.run.pause(.seconds(min(Self.interval, max(1, end.timeIntervalSince(context.run.now())))))
+        } catch let error as SlipwayError where error.code == .refused {
+            state.withLock { $0.failure = $0.failure ?? error }
+            throw error
         }
         state.withLock { $0.unproven = [] }
     }
+}
 
-    /// Returns the ready pods of the applications, by UID.
-    /// - Throws: `.refused` if an application has lost a pod that no step of the run accounts for.
-    private func check(
-        _ watched: Set<Application>, wereReady: [String: PodObservation], _ wait: ApplicationWait
-    ) async throws -> [String: PodObservation] {
-        // Another node's reservation may begin or end while the pods are read.
-        let before = applications.state.withLock { $0.ledger }
-        let statuses = try await applications.read(Dictionary(uniqueKeysWithValues: watched.map { ($0, Int(Int32.max)) }), wait)
-        let after = applications.state.withLock { $0.ledger }
-        var ready: [String: PodObservation] = [:]
-        for status in statuses {
-            let (application, pods) = (status.application, status.pods ?? [])
-            let busy = before.holders(of: application, besides: "").union(after.holders(of: application, besides: ""))
-            let staying = pods.filter { !$0.isEnding && !busy.contains($0.node ?? "") && $0.traits?.allowsDowntime != true }
-            // A pod may have failed and recovered between two checks.
-            let failed = staying.first { pod in
-                wereReady[pod.uid].map { !pod.isReady || $0.traits?.readySince != pod.traits?.readySince } == true
-            }
-            if let failed { throw await refusal(status, "\(application) has lost a ready pod: \(failed.name) didn't stay ready", wait) }
-            let reserved = max(before.reservedCount(of: application), after.reservedCount(of: application))
-            if let entry = applications.harmed.entries[application],
-                entry.isHarmed(pods: pods, wanted: min(entry.ready, status.wanted) - reserved)
-            {
-                throw await refusal(status, Harm(status: status, entry: entry).problem, wait)
-            }
-            for pod in staying where pod.isReady { ready[pod.uid] = pod }
+extension SoakGuard {
+    /// Soaks the applications that an earlier run has moved, for a rerun that has nothing left to drain.
+    /// - Parameter access: returns a client for the API.
+    package static func soakEarlierMoves(
+        since baseline: Baseline, for time: Seconds, in context: StepContext, access: () async throws -> any ClusterAccess
+    ) async throws {
+        let state = await context.state()
+        let moved = HarmedApplications(baseline, pods: try await access().pods(namespace: nil)).movedEarlier
+        let noSteps = Plan(intent: .roll, cluster: state.identity, steps: [])
+        guard !moved.isEmpty, let applications = ApplicationGuard(for: noSteps, seen: nil, baseline: baseline, drain: DrainOverrides())
+        else {
+            return
         }
-        return ready
-    }
-
-    private func refusal(_ status: ApplicationStatus, _ problem: String, _ wait: ApplicationWait) async -> SlipwayError {
-        let error = await status.refusal(
-            doing: "soaking the moved applications", problem: problem, controller: nil, state: wait.state, cluster: wait.cluster
-        ).addingWayBack(to: applications.harmed.baseline, from: wait.state)
-        state.withLock { $0.failure = $0.failure ?? error }
-        return error
+        var soak = Soak(of: moved, for: time, applications, start: context.run.now())
+        try await soak.run(in: context) { _ in
+            ApplicationWait(node: "", state: state, cluster: try await access(), context: context, kubelets: nil)
+        }
     }
 }
 

@@ -19,7 +19,7 @@ extension ApplicationWatch {
     /// Waits for the applications that ran before the command, if the command is one that does.
     mutating func verify(after plans: [Plan], isResumed: Bool) async throws {
         guard command.awaitsApplications else { return await dropBaselineIfUnharmed() }
-        try await verifyBaseline()
+        try await verifyBaseline(after: plans)
         let stopped = command == .start ? Set(try await open.notes().stoppedApplications ?? []) : []
         await awaitUnwatchedApplications(after: plans, stopped: stopped, isResumed: isResumed)
         try await verifyRunning(after: plans, stopped: stopped)
@@ -31,7 +31,7 @@ extension ApplicationWatch {
 
     /// Waits until no application is below the baseline, and then drops it.
     /// - Throws: `.failed` if one stays there.
-    private mutating func verifyBaseline() async throws {
+    private mutating func verifyBaseline(after plans: [Plan]) async throws {
         guard let stored = try await open.notes().baseline else { return }
         if let baseline = binding(stored), !isBaselineWaived {
             let state = try await open.session.known()
@@ -46,8 +46,25 @@ extension ApplicationWatch {
                     cause: await first.status.explaining(first.problem, cluster: cluster) + more,
                     hint: "all steps are done; \(baseline.remedy(for: first.status.application, in: state))")
             }
+            try await soakAgain(since: baseline, after: plans, state: state)
         }
         try await open.note(.baseline(nil))
+    }
+
+    /// In place, the last soak comes after the last change, so a run that ends during it leaves no drain that would repeat it.
+    private func soakAgain(since baseline: Baseline, after plans: [Plan], state: ClusterState) async throws {
+        guard command.appliesSpec, plans.allSatisfy({ $0.targets(of: .drainNode).isEmpty }) else { return }
+        guard let time = state.machines.values.compactMap(desired.spec.soak).max() else { return }
+        let context = StepContext(
+            run: open.context.run, state: { state }, record: { _ in }, progress: { [open] in open.context.say("\($0)") })
+        do {
+            try await Interrupt.$current.withValue(open.context.interrupt) {
+                try await SoakGuard.soakEarlierMoves(since: baseline, for: time, in: context) { try await open.clusterAccess(state) }
+            }
+        } catch is CancellationError {
+            throw SlipwayError(
+                .tryAgain, doing: "soaking the moved applications", cause: "interrupted", hint: "run the same command again to resume")
+        }
     }
 
     /// Names the applications that taking a change back hasn't cured. Going back must always work, so this fails nothing.

@@ -7,8 +7,8 @@ import Synchronization
 
 /// Remembers which applications ran when a command began, and checks that they run after its last step.
 struct ApplicationWatch: Sendable {
-    /// The time that applications get to run again after the last step.
-    private static let recoveryTimeout: Duration = .seconds(300)
+    /// The seconds that applications get to run again after the last step.
+    private static let recoveryTimeout = 300.0
     /// The seconds that unwatched pods get to start.
     private static let startTimeout = 120
 
@@ -151,23 +151,32 @@ struct ApplicationWatch: Sendable {
     func awaitingApplications(
         in cluster: any ClusterAccess, _ check: @Sendable () async throws -> [(status: ApplicationStatus, problem: String)]
     ) async throws -> [(status: ApplicationStatus, problem: String)] {
-        let (state, start) = (try await open.session.known(), open.context.run.now())
-        let explained = Mutex<Set<Application>>([])
+        let state = try await open.session.known()
+        let clock = open.context.run
+        var start = clock.now()
+        var explained: Set<Application> = []
+        var rollouts = RolloutProgress()
         do {
-            let isDone = try await Interrupt.$current.withValue(open.context.interrupt) {
-                try await open.context.run.poll(every: .seconds(5), for: Self.recoveryTimeout, onTransientError: { _ in }) { () -> Bool? in
-                    guard let (status, problem) = try await check().first else { return true }
-                    let waited = open.context.run.now().timeIntervalSince(start)
-                    guard waited >= WaitNotice.delay, explained.withLock({ $0.insert(status.application).inserted }) else { return nil }
-                    let notice = WaitNotice.text(
-                        "waiting: \(await status.explaining(problem, cluster: cluster))",
-                        left: Self.recoveryTimeout / .seconds(1) - waited,
-                        wayOut: "to go on without it: \(status.application.exemption(using: state.kubectl))")
-                    open.context.say("\(notice)")
-                    return nil
+            return try await Interrupt.$current.withValue(open.context.interrupt) {
+                while true {
+                    let isOverdue = clock.now().timeIntervalSince(start) >= Self.recoveryTimeout
+                    do {
+                        let problems = try await RunContext.waiting(check)
+                        guard let (status, problem) = problems.first, !isOverdue else { return problems }
+                        start = max(start, rollouts.lastAdvance(of: status, now: clock.now()) ?? start)
+                        let waited = clock.now().timeIntervalSince(start)
+                        if waited >= WaitNotice.delay, explained.insert(status.application).inserted {
+                            let notice = WaitNotice.text(
+                                "waiting: \(await status.explaining(problem, cluster: cluster))", left: Self.recoveryTimeout - waited,
+                                wayOut: "to go on without it: \(status.application.exemption(using: state.kubectl))")
+                            open.context.say("\(notice)")
+                        }
+                    } catch let error as SlipwayError where error.retry == .transient && !isOverdue {
+                        // The next check may succeed.
+                    }
+                    try await clock.pause(.seconds(5))
                 }
             }
-            return isDone == true ? [] : try await check()
         } catch is CancellationError {
             throw SlipwayError(
                 .tryAgain, doing: "checking that applications run again", cause: "interrupted after the last step",

@@ -9,6 +9,7 @@ extension PlanAnnotator {
     func addingOutages(to plan: Plan, combining stages: [Plan]) async throws -> Plan {
         var plan = plan
         var input = forecastInput(for: plan, combining: stages)
+        plan.warnings += try await addTemplates(to: &input, for: plan)
         let forecast = try await forecast(completing: &input)
         // An outage of the first stage happens even if a later one ends it.
         let earlier = stages.count > 1 ? stages[0].outages ?? [] : []
@@ -57,11 +58,23 @@ extension PlanAnnotator {
             .map { "\($0.problem); no further node is drained, and no machine deleted, until that is fixed" }
     }
 
-    /// Reads the instance types and the controllers that the forecast depends on, and returns its result.
-    private func forecast(completing input: inout ForecastInput) async throws -> OutageForecast.Result {
-        let state = state.refreshed(by: seen.cloud)
+    /// Adds the instance types and the pod templates, and returns the warnings about the latter.
+    private func addTemplates(to input: inout ForecastInput, for plan: Plan) async throws -> [Advice] {
         // A repair mustn't depend on the cloud's catalog. The plan of a resize warns if a size is unknown.
         input.hardware = (try? await open.cloud.hardware(of: input.unknownTypes)) ?? [:]
+        let drainsWorkingNode = !plan.targets(of: .drainNode).isDisjoint(with: seen.machines(where: \.isWorking))
+        guard drainsWorkingNode, seen.cluster.workload != nil else { return [] }
+        return input.add(try await open.clusterAccess(state.refreshed(by: seen.cloud)).podTemplates())
+    }
+
+    /// Reads the quotas and the controllers that the forecast depends on, and returns its result.
+    private func forecast(completing input: inout ForecastInput) async throws -> OutageForecast.Result {
+        let state = state.refreshed(by: seen.cloud)
+        let evicted = input.evictedPods
+        if !evicted.isEmpty {
+            let pods = seen.cluster.workload?.pods ?? []
+            input.quotaLimits = try await QuotaCheck(open.clusterAccess(state)).limits(of: evicted, among: pods)
+        }
         var unread = input.applicationsToRead
         while true {
             let statuses = try await unread.concurrentMap(atOnce: 8) {

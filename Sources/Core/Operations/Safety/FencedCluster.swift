@@ -18,6 +18,7 @@ struct FencedCluster: ClusterAccess {
         try await base.pods(namespace: namespace, labels: labels)
     }
     func pods(onNode node: String) async throws -> [PodObservation] { try await base.pods(onNode: node) }
+    func podTemplates() async throws -> [PodTemplate] { try await base.podTemplates() }
     func disruptionBudgets() async throws -> [DisruptionBudget] { try await base.disruptionBudgets() }
     func disruptionBudgets(namespace: String) async throws -> [DisruptionBudget] { try await base.disruptionBudgets(namespace: namespace) }
     func boundVolumes(among nodes: [NodeObservation]) async throws -> [BoundVolume] { try await base.boundVolumes(among: nodes) }

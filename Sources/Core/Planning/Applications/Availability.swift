@@ -61,8 +61,6 @@ public struct Availability: Sendable, Equatable {
 }
 
 extension PodObservation {
-    fileprivate var ordinal: Int { name.split(separator: "-").last.flatMap { Int($0) } ?? 0 }
-
     /// Returns whether this pod doesn't start, and the replacement of one of these would be like it. Only a ReplicaSet's pods are alike.
     public func predictsFailure(of pods: [PodObservation]) -> Bool {
         controller?.kind == "ReplicaSet" && pods.contains { $0.controller == controller } && (phase == "Pending" || crash != nil)

@@ -91,9 +91,9 @@ public struct Drain: Sendable {
             case .evict: going.append(pod)
             }
         }
-        // A Job's pod loses nothing once it has finished.
-        let awaitsJobs = nodeIsReady && now < deadline && refused.allSatisfy(\.pod.belongsToJob)
-        guard refused.isEmpty || awaitsJobs else { return .refuse(refused) }
+        // A task loses nothing once it has finished.
+        let awaitsTasks = nodeIsReady && now < deadline && refused.allSatisfy(\.pod.isTask)
+        guard refused.isEmpty || awaitsTasks else { return .refuse(refused) }
         // Evicting a replacement that came back despite the cordon would only bring another. It ends with the machine.
         going.removeAll { !known.contains($0.uid) && $0.application.map(mayReturn.contains) == true }
         known.formUnion(going.map(\.uid))
@@ -185,8 +185,9 @@ public struct Drain: Sendable {
             return "\(count); \(pod.title) \(status): \(blocked[pod.uid]?.reason ?? "")"
         }
         guard let first = left.first else {
-            return pods.first(where: \.belongsToJob).map { "waiting for the Job's pod \($0.title) to finish, because of its emptyDir" }
-                ?? count
+            guard let task = pods.first(where: \.isTask) else { return count }
+            guard task.belongsToJob else { return "waiting for \(task.title) to finish, because no controller would run it again" }
+            return "waiting for the Job's pod \(task.title) to finish, because of its emptyDir"
         }
         if !hasKubelet { return "kubelet isn't running: waiting \(Drain.withdrawal) seconds for Services to stop using the evicted pods" }
         if silentSince != nil {
@@ -199,6 +200,9 @@ public struct Drain: Sendable {
 }
 
 extension PodObservation {
+    /// Whether the pod ends by itself.
+    fileprivate var isTask: Bool { belongsToJob || controller == nil && traits?.runsOnce == true }
+
     /// Whether the scheduler may put the pod's replacement on a cordoned node.
     public var toleratesCordon: Bool {
         PodPlacement(tolerations: placement.tolerations).allows(

@@ -4,14 +4,16 @@ public import ClusterModel
 ///
 /// Slipway begins that rollout with an annotation on the pod template. Raising `replicas` wouldn't do: autoscalers and Git tools reset
 /// it, and a crash would leave it raised.
-public struct RolloutPolicy: Sendable, Equatable {
+public struct RolloutPolicy: Sendable {
     /// A reason why the new pod can't start first. The raw value completes "because".
-    public enum Obstacle: String, Sendable {
+    public enum Obstacle: String, Sendable, CaseIterable {
         case kind = "only a Deployment can run a second copy"
         case replicas = "the application wants more than one"
         case strategy = "the Deployment's strategy ends the old pod first"
         case paused = "the Deployment is paused"
-        case unfinished = "a rollout is under way"
+        case stuck = "the Deployment's rollout is stuck"
+        case optedOut = "the Deployment has the annotation slipway.dev/start-first=false"
+        case quota = "a quota allows no second pod"
         case owned = "an operator owns the Deployment"
         case claim = "the pod has a volume claim"
         case hostPath = "the pod has a hostPath volume"
@@ -23,28 +25,87 @@ public struct RolloutPolicy: Sendable, Equatable {
         case waived = "its downtime is allowed"
         case turnedOff = "update.startFirst is false"
         case earlierPlan = "an earlier release saved the plan"
+
+        /// Whether the obstacle often ends by itself, or through the owner's ordinary work.
+        var mayPass: Bool { [.paused, .stuck, .quota, .budget].contains(self) }
+    }
+
+    /// The state of a rollout, whoever has begun it.
+    public enum Progress: Sendable {
+        case none, progressing
+        /// The new pods report an error, or the controller has given up on them.
+        case stuck
     }
 
     /// The pod template's annotation. Its value is the old pod's UID, so a rerun begins no second rollout.
     public static let annotation = "slipway.dev/replaced-pod"
+    /// With the value `false` on a Deployment, its only pod is evicted. Slipway still waits for the replacement.
+    public static let startFirstAnnotation = "slipway.dev/start-first"
+    public static let revisionAnnotation = "deployment.kubernetes.io/revision"
 
     /// The value of `annotation`.
     public let replacedPod: String?
     /// The controller's reason for not creating a pod, such as a quota.
     public let failure: String?
+    /// Whether the status describes the controller's current spec.
+    public let isObserved: Bool
     /// Whether all pods have the current template.
     public let isSettled: Bool
+    /// Whether a rollout has yet to replace pods, or to see the last new one ready.
+    public let isRollingOut: Bool
+    /// The name of the newest revision, and the number of pods that have it.
+    public let updated: (revision: String, count: Int)
+    /// Nil for other kinds.
+    public let statefulSetRevision: StatefulSetRevision?
+    private let isOverdue: Bool
     private let version: JSONValue?
     private let ownObstacle: Obstacle?
 
     /// - Parameter controller: the application's object, if it exists.
     public init(of application: Application, controller: JSONValue?) {
-        let (metadata, spec, status) = (controller?["metadata"], controller?["spec"], controller?["status"])
+        let metadata = controller?["metadata"]
+        let spec = controller?["spec"]
+        let status = controller?["status"]
+        let conditions = status?["conditions"]?.elements ?? []
+        let progressReason = conditions.first { $0["type"] == "Progressing" }?["reason"]?.text
         replacedPod = spec?["template"]?["metadata"]?["annotations"]?[Self.annotation]?.text
-        failure = status?["conditions"]?.elements.first { $0["type"] == "ReplicaFailure" }?["message"]?.text
-        isSettled = status?["observedGeneration"] == metadata?["generation"] && status?["replicas"] == status?["updatedReplicas"]
+        failure = conditions.first { $0["type"] == "ReplicaFailure" }?["message"]?.text
+        isObserved = status?["observedGeneration"] == metadata?["generation"]
+        isSettled = isObserved && status?["replicas"] == status?["updatedReplicas"]
+        isOverdue = progressReason == "ProgressDeadlineExceeded"
+        statefulSetRevision = StatefulSetRevision(of: controller)
+        let revision = status?["updateRevision"] ?? metadata?["annotations"]?[Self.revisionAnnotation]
+        updated = (revision?.text ?? "", status?["updatedReplicas"]?.number ?? 0)
         version = metadata?["resourceVersion"]
-        ownObstacle = application.kind == "Deployment" && application.path != nil ? Self.obstacle(metadata: metadata, spec: spec) : .kind
+        if application.kind == "Deployment", application.path != nil {
+            let awaitsNewPods = ["NewReplicaSetCreated", "FoundNewReplicaSet", "ReplicaSetUpdated"].contains(progressReason)
+            isRollingOut = spec?["paused"] != true && (!isSettled || awaitsNewPods)
+            ownObstacle = Self.obstacle(metadata: metadata, spec: spec)
+        } else {
+            isRollingOut = Self.isRollingOut(statefulSet: controller)
+            ownObstacle = .kind
+        }
+    }
+
+    private static func isRollingOut(statefulSet: JSONValue?) -> Bool {
+        let spec = statefulSet?["spec"]
+        let status = statefulSet?["status"]
+        guard let revision = StatefulSetRevision(of: statefulSet), spec?["updateStrategy"]?["type"] != "OnDelete" else { return false }
+        guard status?["currentRevision"] != status?["updateRevision"] else { return false }
+        // With a partition, the two revisions stay different.
+        let dueMembers = (spec?["replicas"]?.number ?? 1) - revision.partition
+        return revision.partition == 0 || status?["updatedReplicas"]?.number ?? 0 < dueMembers
+    }
+
+    /// - Parameter pods: the application's pods.
+    public func progress(among pods: [PodObservation]) -> Progress {
+        guard isRollingOut else { return .none }
+        // The errors are those of the previous version, which this one may fix.
+        guard isObserved else { return .progressing }
+        if isOverdue || failure != nil { return .stuck }
+        guard let newest = pods.filter({ !$0.isEnding }).max(by: { $0.created < $1.created }) else { return .progressing }
+        let isFailing = pods.contains { $0.created == newest.created && $0.reportsError }
+        return isFailing ? .stuck : .progressing
     }
 
     private static func obstacle(metadata: JSONValue?, spec: JSONValue?) -> Obstacle? {
@@ -57,6 +118,7 @@ public struct RolloutPolicy: Sendable, Equatable {
         let pod = spec?["template"]?["spec"]
         let volumes = pod?["volumes"]?.elements ?? []
         if spec?["replicas"] != 1 { return .replicas }
+        if metadata?["annotations"]?[startFirstAnnotation] == "false" { return .optedOut }
         if resolved("maxSurge", roundingUp: true) < 1 || resolved("maxUnavailable", roundingUp: false) > 0 { return .strategy }
         if spec?["paused"] == true { return .paused }
         if metadata?["ownerReferences"]?.elements.isEmpty == false { return .owned }
@@ -65,14 +127,17 @@ public struct RolloutPolicy: Sendable, Equatable {
     }
 
     /// Returns why the controller, the pod or a budget rules out a second copy, or nil if none does.
-    public func obstacle(toReplacing pod: PodObservation, budgets: [DisruptionBudget]) -> Obstacle? {
+    /// A rollout that is progressing is none, because the drain waits for it.
+    /// - Parameter pods: the application's pods.
+    public func obstacle(toReplacing pod: PodObservation, among pods: [PodObservation], budgets: [DisruptionBudget]) -> Obstacle? {
         if let ownObstacle { return ownObstacle }
         if pod.claims != nil { return .claim }
         if pod.toleratesCordon { return .staysOnNode }
         if pod.isPlaceholder { return .placeholder }
         // Kubernetes doesn't apply budgets to a rollout.
         if budgets.contains(where: { $0.forbidsReplacement == true && $0.covers(pod) }) { return .budget }
-        return isSettled || replacedPod == pod.uid ? nil : .unfinished
+        let isOwnersRollout = !isSettled && replacedPod != pod.uid
+        return isOwnersRollout && progress(among: pods) == .stuck ? .stuck : nil
     }
 
     /// Returns the patch that sets or removes `annotation`. It fails if the Deployment has changed since it was read.
@@ -80,4 +145,9 @@ public struct RolloutPolicy: Sendable, Equatable {
         let annotations = JSONValue.object([Self.annotation: uid.map(JSONValue.string) ?? .null])
         return ["metadata": ["resourceVersion": version ?? .null], "spec": ["template": ["metadata": ["annotations": annotations]]]]
     }
+}
+
+extension PodObservation {
+    /// Whether the pod should be starting, and Kubernetes says why it doesn't.
+    fileprivate var reportsError: Bool { !isReady && !isEnding && (waiting != nil || crash != nil || isUnschedulable) }
 }

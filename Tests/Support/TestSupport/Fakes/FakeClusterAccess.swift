@@ -58,6 +58,7 @@ public final class FakeClusterAccess: ClusterAccess {
 
     public func patch(path: String, _ patch: JSONValue) async throws { throw UnexpectedCall("api.patch \(path)") }
     public func pods(onNode node: String) async throws -> [PodObservation] { try await logged("pods on \(node)", stubs.podsOnNode)(node) }
+    public func podTemplates() async throws -> [PodTemplate] { throw UnexpectedCall("api.podTemplates") }
     public func disruptionBudgets() async throws -> [DisruptionBudget] {
         try await logged("disruptionBudgets", stubs.disruptionBudgets)()
     }

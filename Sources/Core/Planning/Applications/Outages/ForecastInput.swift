@@ -17,6 +17,8 @@ public struct ForecastInput: Sendable {
     private(set) var pinned: Set<Application> = []
     /// The rollout policies of the applications whose controllers were read.
     private(set) var policies: [Application: RolloutPolicy] = [:]
+    /// The applications whose quotas would reject another pod.
+    public var quotaLimits: [Application: QuotaLimit] = [:]
     /// The machines that are down, and that an earlier stage brings back.
     var returning: Set<String> = []
 
@@ -48,10 +50,20 @@ public struct ForecastInput: Sendable {
     /// - Parameter pods: the application's pods.
     public mutating func add(_ policy: RolloutPolicy, of application: Application, pods: [PodObservation]) {
         policies[application] = policy
-        guard needs[application]?.wanted == 1, pods.contains(where: { $0.uid == policy.replacedPod && $0.isServing }) else { return }
-        // An earlier run has begun the rollout. Its two pods need room for only one in the end.
-        let copies = Set(pods.map(\.uid).filter { $0 != policy.replacedPod })
-        seen.cluster.workload?.pods.removeAll { copies.contains($0.uid) }
+        let active = pods.filter { !$0.isEnding }
+        let isMoving = active.contains { $0.uid == policy.replacedPod }
+        guard isMoving || policy.progress(among: pods) == .progressing, let wanted = needs[application]?.wanted else { return }
+        // A rollout's extra pods need no room in the end. The oldest ready pods stand for those that remain.
+        let ranked = active.sorted { ($0.isServing ? 0 : 1, $0.created, $0.uid) < ($1.isServing ? 0 : 1, $1.created, $1.uid) }
+        let extra = Set(ranked.dropFirst(wanted).map(\.uid))
+        if !extra.isEmpty { seen.cluster.workload?.pods.removeAll { extra.contains($0.uid) } }
+    }
+
+    /// One ready pod of each application that loses a pod to a drain of a working node.
+    public var evictedPods: [Application: PodObservation] {
+        let drained = plan.targets(of: .drainNode).intersection(seen.machines(where: \.isWorking).union(returning))
+        let evicted = pods.filter { drained.contains($0.node ?? "") && !isExempt($0) }.guarded
+        return evicted.filter { !$0.key.isDaemonSet }.compactMapValues(\.first)
     }
 
     /// Confines an application to the node that its pod template names.
@@ -85,4 +97,12 @@ public struct ForecastInput: Sendable {
     func isExempt(_ pod: PodObservation) -> Bool { pod.traits?.allowsDowntime == true || pod.application.map(exempt.contains) == true }
 
     var availabilities: [Application: Availability] { seen.cluster.workload?.availabilities(known: needs) ?? [:] }
+}
+
+/// What a quota means for an application whose pod is evicted.
+public enum QuotaLimit: Sendable, Equatable {
+    /// A new pod is accepted only once an old one is gone.
+    case noSecondPod
+    /// No new pod is accepted at all. The reason is the API server's.
+    case noReplacement(reason: String)
 }

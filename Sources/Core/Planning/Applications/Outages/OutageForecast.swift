@@ -47,7 +47,10 @@ public struct OutageForecast {
             let stranded = outages.filter { $0.cause == .nowhereToGo || $0.cause == .noOtherNode && input.plan.isDeferred }
             let pausing = Set(outages.filter { $0.cause == .noOtherNode }.map(\.application))
             let room = RoomForecast(input, destinations: forecast.destinations, ignoring: Set(stranded.map(\.application)))
-            let more = room.outages
+            let more = (input.quotaOutages + room.outages).uniqued { "\($0.application) \($0.cause)" }
+            for index in outages.indices where room.findings.withoutSecondPod.contains(outages[index].application) {
+                outages[index].mayPass = false
+            }
             for application in room.findings.withoutSecondPod {
                 guard let pod = forecast.startingFirst.removeValue(forKey: application) else { continue }
                 outages.append(forecast.singlePods.outage(of: application, pod: pod, because: .noRoom))
@@ -162,7 +165,8 @@ public struct OutageForecast {
             found.nodes = [node]
             return found
         }
-        let obstacle = all.count == 1 ? singlePods.obstacle(toReplacing: all[0], of: application) : .replicas
+        let obstacle =
+            all.count == 1 ? singlePods.obstacle(toReplacing: all[0], of: application, unready: unready[application] ?? []) : .replicas
         if obstacle == nil { startingFirst[application] = all[0] }
         if let intolerance { return outage(.taint, tainted, "\(intolerance), and move to other nodes") }
         if !isWaived, drain.isForced != true, !degraded.contains(application),
@@ -220,6 +224,19 @@ public struct OutageForecast {
             }
         }
         return rejected.map { Outage($0.key, .limit, pods: $0.value.pods, $0.value.explanation, needsConsent: drain.skipsPodWait != true) }
+    }
+}
+
+extension ForecastInput {
+    fileprivate var quotaOutages: [Outage] {
+        guard !quotaLimits.isEmpty else { return [] }
+        return evictedPods.compactMap { application, pod in
+            guard case .noReplacement(let reason) = quotaLimits[application] else { return nil }
+            let explanation = "an evicted pod wouldn't be created again: \(TerminalText.clean(reason))"
+            var outage = Outage(application, .noRoom, pods: [pod], explanation, needsConsent: drain.skipsPodWait != true)
+            outage.remedy = "change the quota, or the pods' requests"
+            return outage
+        }
     }
 }
 

@@ -15,10 +15,15 @@ struct SinglePodForecast {
     }
 
     /// Returns nil if a new pod starts first, provided that a node can take it.
-    func obstacle(toReplacing pod: PodObservation, of application: Application) -> RolloutPolicy.Obstacle? {
+    /// - Parameter unready: the application's other pods.
+    func obstacle(toReplacing pod: PodObservation, of application: Application, unready: [PodObservation]) -> RolloutPolicy.Obstacle? {
         if let reason = reasonToOnlyEvict(pod) { return reason }
         guard let policy = input.policies[application] else { return .kind }
-        return policy.obstacle(toReplacing: pod, budgets: budgets[pod.namespace] ?? []) ?? (uses(\.startFirst, for: pod) ? nil : .turnedOff)
+        if let obstacle = policy.obstacle(toReplacing: pod, among: [pod] + unready, budgets: budgets[pod.namespace] ?? []) {
+            return obstacle
+        }
+        guard uses(\.startFirst, for: pod) else { return .turnedOff }
+        return input.quotaLimits[application] == nil ? nil : .quota
     }
 
     func outage(of application: Application, pod: PodObservation, because obstacle: RolloutPolicy.Obstacle) -> Outage {
@@ -27,7 +32,9 @@ struct SinglePodForecast {
         if reasonToOnlyEvict(pod) == nil, input.needs[application]?.wanted ?? 1 == 1, uses(\.pullFirst, for: pod) {
             explanation += "; the images are pulled first"
         }
-        return Outage(application, .singleReplica, pods: [pod], explanation, needsConsent: false)
+        var outage = Outage(application, .singleReplica, pods: [pod], explanation, needsConsent: false)
+        outage.mayPass = obstacle.mayPass
+        return outage
     }
 
     private func reasonToOnlyEvict(_ pod: PodObservation) -> RolloutPolicy.Obstacle? {

@@ -1,0 +1,165 @@
+import ClusterModel
+import Foundation
+import Planning
+import Synchronization
+
+/// Gathers the facts about the pods of one drained node, and carries out each `PodMove` other than the eviction.
+struct PodMover {
+    /// A pod that stays for now.
+    struct Kept {
+        var reason: String
+        /// Nil if the move is going as planned, or has a timeout of its own.
+        var obstacle: ApplicationWait.Obstacle?
+    }
+
+    /// One pod, with all that is known about it at this moment.
+    struct Case {
+        let pod: PodObservation
+        let status: ApplicationStatus?
+        let held: ApplicationGuard.Held?
+        var facts: PodMove.Facts
+
+        var move: PodMove { PodMove(facts) }
+    }
+
+    private let applications: ApplicationGuard
+    private let wait: ApplicationWait
+    private var rollouts: StartFirst
+    private var pulls: PullFirst
+    /// The UIDs of the pods that wait for their replacements or their images.
+    private var moving: Set<String> = []
+
+    init(_ applications: ApplicationGuard, _ wait: ApplicationWait, pulls: PullFirst) {
+        self.applications = applications
+        self.wait = wait
+        self.pulls = pulls
+        rollouts = StartFirst(applications, wait)
+    }
+
+    /// - Parameters:
+    ///   - due: the pods to decide about.
+    ///   - all: the pods on the node. Those that aren't due keep their last decision.
+    mutating func examine(_ due: [PodObservation], among all: [PodObservation]) async throws -> [Case] {
+        let verdict = try await applications.verdict(on: due, wait)
+        var cases: [Case] = []
+        for pod in due {
+            let status = pod.application.flatMap { verdict.statuses[$0] }
+            var facts = PodMove.Facts(health(of: pod, status))
+            facts.isNeeded = verdict.held[pod.uid] != nil
+            if let status, [.ready, .interrupted].contains(facts.health) { facts.onlyPod = try await onlyPod(pod, status) }
+            cases.append(Case(pod: pod, status: status, held: verdict.held[pod.uid], facts: facts))
+        }
+        moving.formIntersection(all.filter { !$0.isEnding }.map(\.uid))
+        moving.subtract(due.map(\.uid))
+        moving.formUnion(cases.filter(\.isMoving).map(\.pod.uid))
+        for index in cases.indices { cases[index].facts.areOthersMoving = !moving.isEmpty }
+        return cases
+    }
+
+    /// Takes the next step for a pod.
+    /// - Returns: nil if it is to be evicted now.
+    /// - Throws: `.refused` if a single pod turns out not to work elsewhere, unless the drain is forced.
+    mutating func advance(_ item: Case) async throws -> Kept? {
+        guard let status = item.status else { return nil }
+        do {
+            return try await advance(item.pod, status, by: item.move, held: item.held)
+        } catch var error as SlipwayError where error.code == .refused {
+            guard !applications.isForced else { return Kept(reason: error.cause) }
+            let kubectl = wait.state.kubectl
+            let isPull = item.move == .pullFirst || status.application.kind != "Deployment"
+            let wayOut =
+                isPull
+                ? "to evict it anyway: \(status.application.exemption(using: kubectl))"
+                : "to evict it, and still wait for its replacement: \(status.application.startFirstOptOut(using: kubectl))"
+            error.hint = "the old pod is still running; fix that, then run the same command again; \(wayOut)"
+            throw error.addingWayBack(to: applications.harmed.baseline, from: wait.state)
+        }
+    }
+
+    /// Takes back whatever is unfinished. Call this when the drain ends, unless it is retried.
+    mutating func cleanUp() async {
+        await rollouts.finish()
+        await pulls.cleanUp()
+    }
+
+    private mutating func advance(
+        _ pod: PodObservation, _ status: ApplicationStatus, by move: PodMove, held: ApplicationGuard.Held?
+    ) async throws -> Kept? {
+        switch move {
+        case .hold(.needed):
+            return Kept(reason: held?.obstacle.problem ?? "", obstacle: held?.obstacle)
+        case .hold(.interrupted):
+            let problem = "\(status.application) has lost ready pods during the change, so its others stay until it recovers"
+            return Kept(reason: problem, obstacle: .pods(status, problem, isProgressing: false))
+        case .hold(.takingOver):
+            return Kept(reason: "it is about to replace its Deployment's only pod")
+        case .hold(.promised(let obstacle)):
+            return Kept(reason: try await rollouts.awaitEnd(of: obstacle, for: pod, status))
+        case .hold(.goesLast):
+            return Kept(reason: "the node's other pods move first")
+        case .startFirst:
+            return Kept(reason: try await rollouts.replace(pod, status))
+        case .pullFirst:
+            await rollouts.takeBack(pod, status)
+            return Kept(reason: try await pulls.pull(for: pod, of: status) ?? "its images are pulled")
+        case .evict:
+            await rollouts.takeBack(pod, status)
+            return nil
+        }
+    }
+
+    // MARK: Facts
+
+    private mutating func health(of pod: PodObservation, _ status: ApplicationStatus?) -> PodMove.Health {
+        guard let status, pod.traits?.allowsDowntime != true else { return .down }
+        if pod.isServing { return .ready }
+        if isTakingOver(pod, status), !rollouts.hasHadTime(toStart: pod) { return .takingOver }
+        return applications.isInterrupted(pod, status) ? .interrupted : .down
+    }
+
+    /// The controller ends the old pod as soon as the new one is ready, so an eviction could take the only one.
+    private func isTakingOver(_ pod: PodObservation, _ status: ApplicationStatus) -> Bool {
+        guard applications.protectsSinglePod(of: status, on: wait.node), status.progress == .progressing else { return false }
+        let isNew = status.activePods.contains { $0.uid != pod.uid && ($0.isServing || $0.created < pod.created) }
+        return isNew && pod.isStarting && pod.uid != status.policy.replacedPod
+    }
+
+    private func onlyPod(_ pod: PodObservation, _ status: ApplicationStatus) async throws -> PodMove.OnlyPod? {
+        guard applications.protectsSinglePod(of: status, on: wait.node) else { return nil }
+        return PodMove.OnlyPod(
+            obstacle: try await obstacle(toReplacing: pod, status), promise: applications.promise(to: status.application),
+            needsPull: wait.uses(\.pullFirst) && !pulls.isDone(pod))
+    }
+
+    /// Returns nil if a new pod can start first now, whatever was the case when the plan was created.
+    private func obstacle(toReplacing pod: PodObservation, _ status: ApplicationStatus) async throws -> RolloutPolicy.Obstacle? {
+        let policy = status.policy
+        let pods = status.activePods
+        if let obstacle = policy.obstacle(toReplacing: pod, among: pods, budgets: []) { return obstacle }
+        guard wait.uses(\.startFirst) else { return .turnedOff }
+        let outage = applications.singlePodOutages[status.application]
+        // Only the forecast knows whether a second pod has room.
+        if let outage, outage.mayPass != true { return .noRoom }
+        // Once a second pod exists, neither a budget nor a quota can prevent it.
+        guard pods.count == 1 else { return nil }
+        let budgets = try await wait.cluster.disruptionBudgets(namespace: pod.namespace)
+        if let obstacle = policy.obstacle(toReplacing: pod, among: pods, budgets: budgets) { return obstacle }
+        guard outage != nil else { return nil }
+        return try await QuotaCheck(wait.cluster).rejection(ofCopyOf: pod) == nil ? nil : .quota
+    }
+}
+
+extension PodMover.Case {
+    /// Whether the pods that go last wait for this one.
+    fileprivate var isMoving: Bool {
+        // The new pod may have to run beside one of those.
+        let awaitsNeighbor = status?.activePods.contains { $0.isUnschedulable && $0.traits?.rules?.affinity.isEmpty == false }
+        guard awaitsNeighbor != true else { return false }
+        return switch move {
+        case .evict, .hold(.goesLast): false
+        // A pod that waits for its turn depends on other nodes, which may be waiting for this one.
+        case .hold(.needed): held?.isLast == true
+        case .startFirst, .pullFirst, .hold(.takingOver), .hold(.interrupted), .hold(.promised): true
+        }
+    }
+}

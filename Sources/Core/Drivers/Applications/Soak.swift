@@ -1,0 +1,130 @@
+import ClusterModel
+import Foundation
+import Planning
+import Synchronization
+
+/// One soak of moved applications. It starts again after a disturbance that isn't the move's doing, such as an owner's deploy.
+struct Soak: Sendable {
+    private struct Damage {
+        var status: ApplicationStatus
+        var problem: String
+    }
+
+    private static let interval = 5.0
+    /// The seconds for which a rollout may make no progress, or other applications' restarts may excuse damage.
+    private static let longestDisturbance = ClusterDriver.pullTimeout / .seconds(1)
+    /// The seconds that an application gets to notice that one it depends on is back.
+    private static let recoveryTime = 30
+
+    private(set) var end: Date
+    private let time: Seconds
+    private let watched: Set<Application>
+    private let applications: ApplicationGuard
+    /// The pods that were ready at the last check, by UID.
+    private var ready: [String: PodObservation] = [:]
+    private var rollouts = RolloutProgress()
+    private var firstDamage: Date?
+    private var lastDisturbance: String?
+
+    init(of watched: Set<Application>, for time: Seconds, _ applications: ApplicationGuard, start: Date) {
+        self.watched = watched
+        self.applications = applications
+        self.time = time
+        end = start.addingTimeInterval(Double(time.value))
+    }
+
+    /// - Parameter prepare: returns the wait for the next check, given the soak's current end. A soak can outlast a client certificate.
+    /// - Throws: `.refused` if an application loses a pod that nothing else accounts for.
+    mutating func run(in context: StepContext, prepare: (_ end: Date) async throws -> ApplicationWait) async throws {
+        context.progress("soaking for \(time): watching \(TerminalText.counted(watched.count, "application"))")
+        var lastAnswer = context.run.now()
+        while true {
+            let wait = try await prepare(end)
+            do {
+                self = try await RunContext.waiting { [self] in try await checked(wait) }
+                lastAnswer = context.run.now()
+                if lastAnswer >= end { return }
+            } catch let error as SlipwayError where error.retry == .transient {
+                guard context.run.now().timeIntervalSince(lastAnswer) < wait.outageTimeout else { throw error }
+            }
+            try await context.run.pause(.seconds(min(Self.interval, max(1, end.timeIntervalSince(context.run.now())))))
+        }
+    }
+
+    /// Returns the soak after another check.
+    private func checked(_ wait: ApplicationWait) async throws -> Soak {
+        var soak = self
+        guard try await soak.findDamage(wait) != nil else { return soak }
+        // A controller is read before its pods, so a deploy in between looks like damage once.
+        soak = self
+        guard let damage = try await soak.findDamage(wait) else { return soak }
+        let now = wait.context.run.now()
+        soak.firstDamage = firstDamage ?? now
+        let mayExcuse = now.timeIntervalSince(firstDamage ?? now) < Self.longestDisturbance
+        guard mayExcuse, let other = try await restartingApplication(besides: damage.status.application, wait) else {
+            throw await damage.status.refusal(
+                doing: "soaking the moved applications", problem: damage.problem, controller: nil, state: wait.state, cluster: wait.cluster
+            ).addingWayBack(to: applications.harmed.baseline, from: wait.state)
+        }
+        soak.ready = [:]
+        soak.restart(because: "\(other) is restarting, and \(damage.status.application) may depend on it", wait)
+        return soak
+    }
+
+    private mutating func findDamage(_ wait: ApplicationWait) async throws -> Damage? {
+        // Another node's reservation may begin or end while the pods are read.
+        let before = applications.state.withLock { $0.ledger }
+        let statuses = try await applications.read(Dictionary(uniqueKeysWithValues: watched.map { ($0, Int(Int32.max)) }), wait)
+        let after = applications.state.withLock { $0.ledger }
+        let wereReady = ready
+        ready = [:]
+        for status in statuses {
+            let application = status.application
+            let busy = before.holders(of: application, besides: "").union(after.holders(of: application, besides: ""))
+            let staying = status.activePods.filter { !busy.contains($0.node ?? "") && $0.traits?.allowsDowntime != true }
+            if let failed = staying.first(where: { wereReady[$0.uid].map($0.hasFailed) == true }) {
+                return Damage(status: status, problem: "\(application) has lost a ready pod: \(failed.name) didn't stay ready")
+            }
+            for pod in staying where pod.isReady { ready[pod.uid] = pod }
+            if isDeploying(status, now: wait.context.run.now()) {
+                restart(because: "\(application) is rolling out", wait)
+                continue
+            }
+            guard let entry = applications.harmed.entries[application] else { continue }
+            let reserved = max(before.reservedCount(of: application), after.reservedCount(of: application))
+            if entry.isHarmed(pods: status.pods ?? [], wanted: min(entry.ready, status.wanted) - reserved) {
+                return Damage(status: status, problem: Harm(status: status, entry: entry).problem)
+            }
+        }
+        return nil
+    }
+
+    private mutating func isDeploying(_ status: ApplicationStatus, now: Date) -> Bool {
+        guard let advance = rollouts.lastAdvance(of: status, now: now) else { return false }
+        return now.timeIntervalSince(advance) < Self.longestDisturbance
+    }
+
+    /// Returns another application that is down for a restart, or has only just returned from one.
+    private func restartingApplication(besides damaged: Application, _ wait: ApplicationWait) async throws -> Application? {
+        let now = Int(wait.context.run.now().timeIntervalSince1970)
+        func isRestarting(_ pod: PodObservation) -> Bool {
+            if pod.isEnding { return true }
+            guard Double(now - pod.created) < Self.longestDisturbance, pod.traits?.hasRestarted != true else { return false }
+            guard pod.isReady else { return pod.isStarting || pod.node == nil && !pod.isUnschedulable }
+            return pod.traits?.readySince.map { now - $0 < Self.recoveryTime } == true
+        }
+        let all = try await wait.cluster.pods(namespace: nil).filter { !$0.isFinished }.byApplication
+        return all.filter { $0.key != damaged && !$0.key.isDaemonSet && $0.value.allSatisfy(isRestarting) }.keys.min()
+    }
+
+    private mutating func restart(because disturbance: String, _ wait: ApplicationWait) {
+        end = wait.context.run.now().addingTimeInterval(Double(time.value))
+        if disturbance != lastDisturbance { wait.context.progress("\(disturbance): the soak starts again afterwards") }
+        lastDisturbance = disturbance
+    }
+}
+
+extension PodObservation {
+    /// A pod may have failed and recovered between two checks.
+    fileprivate func hasFailed(since earlier: PodObservation) -> Bool { !isReady || traits?.readySince != earlier.traits?.readySince }
+}
