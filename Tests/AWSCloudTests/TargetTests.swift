@@ -31,6 +31,10 @@ struct TargetTests {
             return try await cloud.targets(Sample.identity)
         }
         #expect(try await targets() == [Sample.controlPlaneNode: .registered, Sample.worker: .registered])
+        let observing = try account.cloud()
+        _ = try await observing.observe(Sample.identity)
+        let expected = ServiceBalancer(name: "mine", id: group ?? "", zones: ["us-east-1b"], healthy: [Sample.worker])
+        #expect(try await observing.serviceBalancers(Sample.identity) == [expected])
         _ = try await account.owner().send(ELBv2.DeregisterTargetsRequest(targetGroupArn: group, targets: [instance]))
         #expect(try await targets() == [Sample.controlPlaneNode: .registered])
         try await cloud.leaveEndpoint(Sample.identity, machine: Sample.controlPlaneNode)

@@ -32,7 +32,7 @@ struct LoadBalancerTests {
         let cloud = try project.laterCloud()
         try await project.mock.resetRequests()
         #expect(try await cloud.targets(Project.cluster) == [names[0]: .registered, names[1]: .registered, names[2]: .initial])
-        #expect(try await cloud.healthyTargets(Project.cluster) == [[names[0]]])
+        #expect(try await cloud.serviceBalancers(Project.cluster).map(\.healthy) == [[names[0]]])
         #expect(try await project.mock.counts()["GET /load_balancers"] == 1)
     }
 

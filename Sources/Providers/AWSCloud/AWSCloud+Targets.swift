@@ -12,23 +12,24 @@ extension AWSCloud {
 
     public func targets(_ cluster: ClusterIdentity) async throws -> [String: TargetState] { try await readTargets(cluster).states }
 
-    public func healthyTargets(_ cluster: ClusterIdentity) async throws -> [Set<String>] { try await readTargets(cluster).healthy }
+    public func serviceBalancers(_ cluster: ClusterIdentity) async throws -> [ServiceBalancer] { try await readTargets(cluster).balancers }
 
-    private func readTargets(_ cluster: ClusterIdentity) async throws -> (states: [String: TargetState], healthy: [Set<String>]) {
+    private func readTargets(_ cluster: ClusterIdentity) async throws -> (states: [String: TargetState], balancers: [ServiceBalancer]) {
         let now = context.now()
         if let last = known.withLock({ $0.targets[cluster.uid] }), (0..<Self.targetsAge).contains(now.timeIntervalSince(last.asked)) {
-            return (last.states, last.healthy)
+            return (last.states, last.balancers)
         }
         return try await at(Address(.cluster, cluster.name), doing: "asking load balancers for their targets") {
             var states: [String: TargetState] = [:]
-            var healthy: [Set<String>] = []
+            var healthy: [String: Set<String>] = [:]
             let own = try await ids(cluster).targetGroups
-            for group in try await own + serviceGroups(cluster) {
+            var balancers = try await serviceGroups(cluster)
+            for group in own + balancers.map(\.id) {
                 let health = try await AWSInventory.missing("TargetGroupNotFound") {
                     try await aws.send(ELBv2.DescribeTargetHealthRequest(targetGroupArn: group)).targetHealthDescriptions
                 }
                 let passing = (health ?? []).filter { $0.targetHealth?.state == "healthy" }.compactMap { $0.target?.id }
-                if !own.contains(group) { healthy.append(Set(passing)) }
+                healthy[group] = Set(passing)
                 for target in health ?? [] {
                     guard let id = target.target?.id, let state = target.targetHealth.flatMap(TargetState.init) else { continue }
                     states[id] = max(state, states[id] ?? state)
@@ -36,25 +37,30 @@ extension AWSCloud {
             }
             let instances = known.withLock { $0.instances[cluster.uid] } ?? [:]
             let targets = instances.compactMapValues { states[$0] }
-            let machines = healthy.map { ids in Set(instances.filter { ids.contains($0.value) }.keys) }
-            known.withLock { $0.targets[cluster.uid] = (now, targets, machines) }
-            return (targets, machines)
+            for (index, balancer) in balancers.enumerated() {
+                balancers[index].healthy = Set(instances.filter { healthy[balancer.id]?.contains($0.value) == true }.keys)
+            }
+            known.withLock { [balancers] in $0.targets[cluster.uid] = (now, targets, balancers) }
+            return (targets, balancers)
         }
     }
 
-    /// Returns the target groups of load balancers created by controllers in the cluster.
-    private func serviceGroups(_ cluster: ClusterIdentity) async throws -> [String] {
+    /// Returns the target groups of load balancers created by controllers in the cluster, without their targets.
+    private func serviceGroups(_ cluster: ClusterIdentity) async throws -> [ServiceBalancer] {
         let now = context.now()
         if let last = known.withLock({ $0.serviceGroups[cluster.uid] }), (0..<Self.groupsAge).contains(now.timeIntervalSince(last.asked)) {
             return last.groups
         }
         let vpc = try await ids(cluster).vpc
-        let found = try await AWSInventory.missing("LoadBalancerNotFound") { () async throws -> [String]? in
+        let found = try await AWSInventory.missing("LoadBalancerNotFound") { () async throws -> [ServiceBalancer]? in
             let made = try await DiscoveredLoadBalancer.current(in: vpc, aws).filter { AWSTags.claim($0.tags, for: cluster.name) }
-            var groups: [String] = []
-            for arn in made.compactMap(\.arn).sorted() {
-                groups += try await aws.pages(ELBv2.DescribeTargetGroupsRequest(loadBalancerArn: arn)).flatMap(\.targetGroups)
-                    .compactMap(\.targetGroupArn)
+            var groups: [ServiceBalancer] = []
+            for balancer in made.sorted(by: { $0.name < $1.name }) {
+                guard let arn = balancer.arn else { continue }
+                let pages = try await aws.pages(ELBv2.DescribeTargetGroupsRequest(loadBalancerArn: arn))
+                groups += pages.flatMap(\.targetGroups).compactMap(\.targetGroupArn).map { group in
+                    ServiceBalancer(name: balancer.name, id: group, zones: balancer.zones, healthy: [])
+                }
             }
             return groups
         }

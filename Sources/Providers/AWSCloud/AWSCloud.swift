@@ -34,9 +34,9 @@ public final class AWSCloud: CloudWithDefaults, LoadBalancerService, VolumeServi
         /// Briefly cached healthy instances, by target group.
         var healthy: [String: (asked: Date, instances: Set<String>)] = [:]
         /// Briefly cached target groups of Services, by cluster uid.
-        var serviceGroups: [String: (asked: Date, groups: [String])] = [:]
+        var serviceGroups: [String: (asked: Date, groups: [ServiceBalancer])] = [:]
         /// Briefly cached target states, by cluster uid.
-        var targets: [String: (asked: Date, states: [String: TargetState], healthy: [Set<String>])] = [:]
+        var targets: [String: (asked: Date, states: [String: TargetState], balancers: [ServiceBalancer])] = [:]
     }
 
     public var loadBalancers: (any LoadBalancerService)? { self }

@@ -9,6 +9,8 @@ struct DiscoveredLoadBalancer: Sendable {
     var subnets: [String]
     var groups: [String]
     var tags: [String: String] = [:]
+    /// Nil for a classic load balancer, whose subnets the cloud controller keeps up to date.
+    var zones: Set<String>?
 
     /// Returns the VPC's network and application load balancers.
     static func current(in vpc: String?, _ aws: AWSAccount) async throws -> [DiscoveredLoadBalancer] {
@@ -18,7 +20,7 @@ struct DiscoveredLoadBalancer: Sendable {
             guard let arn = one.loadBalancerArn, let tags = tags[arn] else { return nil }
             return DiscoveredLoadBalancer(
                 name: one.loadBalancerName ?? arn, arn: arn, subnets: one.availabilityZones.compactMap(\.subnetId),
-                groups: one.securityGroups, tags: tags)
+                groups: one.securityGroups, tags: tags, zones: Set(one.availabilityZones.compactMap(\.zoneName)))
         }
     }
 

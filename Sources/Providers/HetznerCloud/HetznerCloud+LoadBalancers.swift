@@ -73,10 +73,14 @@ extension HetznerCloud {
         return states
     }
 
-    public func healthyTargets(_ cluster: ClusterIdentity) async throws -> [Set<String>] {
+    /// A load balancer reaches every location of its network zone, and so does a cluster.
+    public func serviceBalancers(_ cluster: ClusterIdentity) async throws -> [ServiceBalancer] {
         let (balancers, names) = try await readLoadBalancers(cluster)
         return balancers.filter(\.isOfService).flatMap { balancer in
-            balancer.services.map { Set(balancer.healthyServers(on: $0.port).compactMap { names[$0] }) }
+            balancer.services.map { service in
+                let healthy = balancer.healthyServers(on: service.port).compactMap { names[$0] }
+                return ServiceBalancer(name: balancer.name, id: "\(balancer.id):\(service.port)", healthy: Set(healthy))
+            }
         }
     }
 

@@ -45,6 +45,8 @@ extension Simulator {
         public var metrics: String?
         /// Why the API refuses to create pods.
         public var podRefusal: String?
+        /// The zones of each load balancer that a Service has, by its name.
+        public var serviceBalancerZones: [String: Set<String>]?
         /// The users whose role bindings were deleted.
         public var unauthorizedUsers: [String]?
 

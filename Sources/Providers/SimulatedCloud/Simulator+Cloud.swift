@@ -222,7 +222,18 @@ extension Simulator: CloudWithDefaults, LoadBalancerService, FloatingAddressServ
 
     /// Returns no targets, because the simulated endpoint adds and removes machines immediately.
     public func targets(_ cluster: ClusterIdentity) async throws -> [String: TargetState] { [:] }
-    public func healthyTargets(_ cluster: ClusterIdentity) async throws -> [Set<String>] { [] }
+
+    /// Every running worker in a load balancer's zones is healthy.
+    public func serviceBalancers(_ cluster: ClusterIdentity) async throws -> [ServiceBalancer] {
+        with { contents in
+            guard let balancers = contents.networks[cluster.uid]?.serviceBalancerZones else { return [] }
+            let records = contents.machines.values.filter { $0.cluster.uid == cluster.uid }.map(\.record)
+            let workers = records.filter { $0.role == .worker && $0.status == .running }
+            return balancers.sorted { $0.key < $1.key }.map { name, zones in
+                ServiceBalancer(name: name, id: name, zones: zones, healthy: Set(workers.filter { zones.contains($0.zone) }.map(\.name)))
+            }
+        }
+    }
 
     public func setRoute(_ cluster: ClusterIdentity, podCIDR: IPv4CIDR, machine: String) async throws {
         try await change(.setRoute, "setRoute \(machine)") { contents in

@@ -1,5 +1,6 @@
 import ClusterModel
 import Foundation
+import Planning
 import Synchronization
 import TestSupport
 import Testing
@@ -9,6 +10,7 @@ import Testing
 /// Tests workers behind load balancers that take minutes to register and deregister a machine.
 @Suite struct TargetWaitTests {
     private static let other = "demo-nodes-a-2"
+    private static let drain = ClusterAction.drainNode(options: DrainOptions(timeout: Seconds(60)))
     private let harness = StepHarness(
         Fixtures.state([Fixtures.machine(.controlPlane), Fixtures.machine(.worker), Fixtures.machine(.worker, 2)]))
 
@@ -16,10 +18,18 @@ import Testing
         NodeObservation(name: name, labels: labels, conditions: [.init(type: "Ready", status: "True")])
     }
 
+    /// Returns the guard of a plan that removes the worker.
+    private func protection() throws -> ApplicationGuard {
+        let steps = [Sample.step(.node, Sample.worker, .cluster(Self.drain)), Sample.step(.machine, Sample.worker, .cloud(.deleteMachine))]
+        let plan = Plan(intent: .roll, cluster: harness.state.identity, steps: steps)
+        return try #require(ApplicationGuard(for: plan, seen: nil, baseline: nil, drain: DrainOverrides()))
+    }
+
     /// - Parameter targets: Returns the target states at the given number of seconds after the start.
     /// - Returns: The duration in seconds, the node patches, and the time at which evictions could begin.
     private func perform(
-        _ action: ClusterAction, nodes: [NodeObservation], healthy: @escaping @Sendable (Double) -> [Set<String>] = { _ in [] },
+        _ action: ClusterAction, nodes: [NodeObservation], isProtected: Bool = false,
+        healthy: @escaping @Sendable (Double) -> [Set<String>] = { _ in [] },
         _ targets: @escaping @Sendable (Double) -> [String: TargetState]
     ) async throws -> (seconds: Double, patches: [JSONValue], evicted: Double) {
         let clock = harness.clock
@@ -45,8 +55,10 @@ import Testing
             machines: MachineLogin(hosts: FakeHosts(log: harness.log), secretsCache: secretsCache),
             cloud: FakeCloud(log: harness.log) { stubs in
                 stubs.targets = { _ in targets(clock.now.timeIntervalSince(start)) }
-                stubs.healthyTargets = { healthy(clock.now.timeIntervalSince(start)) }
-            }, applications: nil,
+                stubs.serviceBalancers = {
+                    healthy(clock.now.timeIntervalSince(start)).map { ServiceBalancer(name: "web", id: "web", healthy: $0) }
+                }
+            }, applications: isProtected ? try protection() : nil,
             kubelets: nil, problems: { _ in [] },
             blockers: { _, _ in [] })
         _ = try await driver.perform(Sample.step(.node, Sample.worker, .cluster(action)), in: harness.context)
@@ -72,6 +84,26 @@ import Testing
         let expected = min(healthyAfter, 90)
         #expect((expected...expected + 5).contains(done.seconds), "\(done.seconds)")
         #expect(done.patches.count == 1)
+    }
+
+    /// As when the new worker is in a zone that the load balancer lacks, or no controller registers it.
+    @Test func lastHealthyTargetIsNotCordonedIfNoOtherIsRegistered() async throws {
+        let error = try await expectError(.refused) {
+            _ = try await perform(
+                .cordonNode, nodes: [Self.node(Sample.worker), Self.node(Self.other)], isProtected: true,
+                healthy: { _ in [[Sample.worker]] },
+                { _ in [Sample.worker: .registered] })
+        }
+        #expect(error.cause == "no other worker has become a healthy target of the load balancer web")
+        #expect(!harness.log.all.contains { $0.hasPrefix("api.patchNode") })
+    }
+
+    @Test func lastHealthyTargetStaysRegisteredWhenCordoned() async throws {
+        let nodes = [Self.node(Sample.worker), Self.node(Self.other)]
+        let registered: [String: TargetState] = [Sample.worker: .registered, Self.other: .registered]
+        let cordon = try await perform(
+            .cordonNode, nodes: nodes, isProtected: true, healthy: { _ in [[Sample.worker]] }, { _ in registered })
+        #expect(cordon.patches.count == 1 && cordon.patches[0]["metadata"]?["labels"] == nil)
     }
 
     /// The only other node is a control plane node, which is permanently excluded.

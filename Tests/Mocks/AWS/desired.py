@@ -44,6 +44,7 @@ class Subnet:
     vpc: str
     cidr: str
     routes: tuple[Route, ...]
+    zone: str
 
     @property
     def gateway(self):
@@ -101,6 +102,8 @@ class Target:
     port: int
     # None: it does not run.
     address: str | None
+    # A load balancer neither checks nor uses a target in a zone that it has no subnet in.
+    is_in_zone: bool = True
 
 
 @dataclass(frozen=True)
@@ -191,7 +194,7 @@ def _read_network(world, backend):
             main = [table for table in tables if table.vpc_id == subnet.vpc_id and table.main_association_id]
             table = next(iter(own + main), None)
             routes = tuple(_routes(table, backend, tables)) if table else ()
-            world.subnets[subnet.id] = Subnet(subnet.id, subnet.vpc_id, subnet.cidr_block, routes)
+            world.subnets[subnet.id] = Subnet(subnet.id, subnet.vpc_id, subnet.cidr_block, routes, subnet.availability_zone)
     for groups in backend.groups.values():
         for group in groups.values():
             world.groups[group.id] = Group(group.id, _rules(group.ingress_rules), _rules(group.egress_rules))
@@ -271,8 +274,11 @@ def _read_machines(world, backend):
 
 
 def _read_balancers(world, backend, addresses):
+    zones = {
+        _forward(listener.default_actions): {subnet.availability_zone for subnet in balancer.subnets}
+        for balancer in backend.load_balancers.values() for listener in balancer.listeners.values()}
     for group in backend.target_groups.values():
-        world.target_groups[group.arn] = _target_group(world, group)
+        world.target_groups[group.arn] = _target_group(world, group, zones.get(group.arn, set()))
     for balancer in backend.load_balancers.values():
         if balancer.type != "network" or not balancer.subnets:
             continue
@@ -296,7 +302,7 @@ def _forward(actions):
     return None
 
 
-def _target_group(world, group):
+def _target_group(world, group, zones):
     targets = []
     for target in group.targets.values():
         identity, port = target["Id"], int(target.get("Port") or group.port)
@@ -304,7 +310,7 @@ def _target_group(world, group):
         address = identity if not identity.startswith("i-") else None
         if machine and machine.state == "running":
             address = machine.address
-        targets.append(Target(group.arn, identity, port, address))
+        targets.append(Target(group.arn, identity, port, address, not machine or world.subnets[machine.subnet].zone in zones))
     preserved = group.attributes.get("preserve_client_ip.enabled")
     keeps = truth(preserved) if preserved is not None else group.target_type == "instance"
     protocol = (group.health_check_protocol or "TCP").upper()

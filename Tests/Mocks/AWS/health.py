@@ -28,6 +28,7 @@ class Health:
         self.leaving = {}
         # Balancers' networks and addresses by target group.
         self.sources = {}
+        self.outside_zones = set()
 
     def update(self, world, namespaces):
         """Probes what is a target of a balancer now, and nothing else."""
@@ -40,7 +41,7 @@ class Health:
         for arn, source in sources.items():
             group = world.target_groups[arn]
             for target in group.targets:
-                if target.address:
+                if target.address and target.is_in_zone:
                     wanted[(target, group.check, source)] = None
         registered = {(target.group, target.id) for group in world.target_groups.values() for target in group.targets}
         with self.lock:
@@ -54,6 +55,8 @@ class Health:
             for key in wanted.keys() - self.probes.keys():
                 self.probes[key] = Probe(*key, self.scale, self.changed)
             self.sources = sources
+            self.outside_zones = {
+                (target.group, target.id) for group in world.target_groups.values() for target in group.targets if not target.is_in_zone}
 
     def _lingers(self, key, sources, registered):
         """Whether new connections still come to a target that is none any more. One that is silent is found out as before."""
@@ -80,7 +83,7 @@ class Health:
     def state(self, group, identity):
         """State and reason of a registered target whose instance runs."""
         with self.lock:
-            if group not in self.sources:
+            if group not in self.sources or (group, identity) in self.outside_zones:
                 return "unused", "Target.NotInUse"
             for (target, _, _), probe in self.probes.items():
                 if target.group == group and target.id == identity:

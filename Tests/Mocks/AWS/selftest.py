@@ -344,6 +344,22 @@ def a_balancer_forwards_to_healthy_targets(stage):
         expect(name.lower() not in file.read(), "the balancer is gone, and its name is there")
 
 
+def a_balancer_ignores_zones_that_it_lacks(stage):
+    elb = stage.elb
+    balancer = elb.create_load_balancer(Name="zone", Type="network", Subnets=[stage.subnets["public"]])["LoadBalancers"][0]
+    group = elb.create_target_group(Name="zone", Protocol="TCP", Port=8080, VpcId=stage.vpc)["TargetGroups"][0]["TargetGroupArn"]
+    elb.create_listener(
+        LoadBalancerArn=balancer["LoadBalancerArn"], Protocol="TCP", Port=80, DefaultActions=[{"Type": "forward", "TargetGroupArn": group}])
+    elb.register_targets(TargetGroupArn=group, Targets=[{"Id": stage.ids["b"]}])
+    stage.settle()
+    told = lambda: elb.describe_target_health(TargetGroupArn=group)["TargetHealthDescriptions"][0]["TargetHealth"]
+    expect(told()["Reason"] == "Target.NotInUse", f"b is in another zone, and its health is {told()}")
+    elb.set_subnets(LoadBalancerArn=balancer["LoadBalancerArn"], Subnets=list(stage.subnets.values()))
+    until(30, "b is healthy", lambda: told()["State"] == "healthy")
+    elb.delete_load_balancer(LoadBalancerArn=balancer["LoadBalancerArn"])
+    elb.delete_target_group(TargetGroupArn=group)
+
+
 def an_internal_balancer_serves_its_network(stage):
     elb = stage.elb
     guard = stage.ec2.create_security_group(GroupName="guard", Description="guard", VpcId=stage.vpc)["GroupId"]
@@ -539,6 +555,7 @@ def refusal(call):
 CHECKS = [
     user_data_is_obeyed, groups_hold_in_both_directions, a_revoked_rule_stops_new_connections, pod_ranges_need_a_route_and_no_check,
     the_host_reaches_public_addresses_that_are_let, a_nat_gateway_hides_who_asks, a_balancer_forwards_to_healthy_targets,
+    a_balancer_ignores_zones_that_it_lacks,
     an_internal_balancer_serves_its_network, names_of_hosted_zones_resolve, links_are_cut_and_mended, stop_start_reboot_and_power_off,
     a_machine_that_dies_is_impaired, calls_fail_where_they_were_asked_to,
     dependencies_and_tokens_are_as_on_aws, a_network_is_taken_down_in_order]

@@ -35,8 +35,8 @@ public struct HybridCloud: Cloud, LoadBalancerService, FloatingAddressService {
     public func targets(_ cluster: ClusterIdentity) async throws -> [String: TargetState] {
         try await real.loadBalancerService?.targets(cluster) ?? [:]
     }
-    public func healthyTargets(_ cluster: ClusterIdentity) async throws -> [Set<String>] {
-        try await real.loadBalancerService?.healthyTargets(cluster) ?? []
+    public func serviceBalancers(_ cluster: ClusterIdentity) async throws -> [ServiceBalancer] {
+        try await real.loadBalancerService?.serviceBalancers(cluster) ?? []
     }
     public func endpointRoutes(_ cluster: ClusterIdentity, to machine: String) async throws -> Bool {
         try await real.loadBalancerService?.endpointRoutes(cluster, to: machine) ?? true

@@ -51,8 +51,27 @@ public protocol LoadBalancerService: Sendable {
     func endpointRoutes(_ cluster: ClusterIdentity, to machine: String) async throws -> Bool
     /// Returns the targets of all the cluster's load balancers, by machine name. Empty if targets are added and removed without delay.
     func targets(_ cluster: ClusterIdentity) async throws -> [String: TargetState]
-    /// Returns the machines that pass the health checks, as one set for each port of the Services' load balancers.
-    func healthyTargets(_ cluster: ClusterIdentity) async throws -> [Set<String>]
+    /// Returns one entry for each port of the Services' load balancers.
+    func serviceBalancers(_ cluster: ClusterIdentity) async throws -> [ServiceBalancer]
+}
+
+/// One port of a load balancer that a controller in the cluster has created for a Service.
+public struct ServiceBalancer: Sendable, Equatable {
+    /// The load balancer's name, which its ports share.
+    public var name: String
+    /// Tells the ports apart.
+    public var id: String
+    /// The zones whose machines it sends traffic to, or nil if it reaches all.
+    public var zones: Set<String>?
+    /// The machines that pass its health checks.
+    public var healthy: Set<String>
+
+    public init(name: String, id: String, zones: Set<String>? = nil, healthy: Set<String>) {
+        self.name = name
+        self.id = id
+        self.zones = zones
+        self.healthy = healthy
+    }
 }
 
 /// The state of a machine in a load balancer. If it is in several, the greatest state counts.

@@ -31,17 +31,34 @@ extension ClusterDriver {
             if !step.guards.contains(where: { if case .poolAvailable = $0 { true } else { false } }) {
                 try await watch.refresh(after: arrival, from: cluster, state: state, clock: context.run)
             }
-            let isWorker = state.machines[name]?.role == .worker
-            try await TargetWait(cloud?.loadBalancerService).untilOthersServe(
-                besides: name, peers: { isWorker ? await watch.balancedNodes(besides: name) : [] }, state: state, context: context)
-            // If there is no other node, load balancers route to this one until its pods have moved.
-            let hasOthers = await watch.hasBalancedNode(besides: name)
+            let dependents = try await TargetWait(cloud?.loadBalancerService).untilOthersServe(
+                besides: name, peers: { await peers(of: name, state: state) }, acceptsOutage: acceptsOutages, state: state, context: context
+            )
+            if !dependents.isEmpty {
+                context.warn("\(name) is a load balancer's only healthy target: requests may fail while its pods move")
+            }
+            // If there is no other node, or no other healthy one, load balancers route to this one until its pods have moved.
+            let staysRegistered = !dependents.isEmpty && awaitsOtherTargets(name)
+            let hasOthers = await watch.hasBalancedNode(besides: name) && !staysRegistered
             try await update(name, cluster: cluster, context: context) { [runID] in
                 NodePatch.cordoned($0, run: runID, isExcludedFromLoadBalancers: hasOthers)
             }
             await watch.recordCordoned(name)
         }
         return .changed
+    }
+
+    /// Returns the nodes that can stand in for a worker in the Services' load balancers.
+    private func peers(of name: String, state: ClusterState) async -> [String] {
+        state.machines[name]?.role == .worker ? await watch.balancedNodes(besides: name) : []
+    }
+
+    private var acceptsOutages: Bool { applications?.isForced ?? true }
+
+    /// Returns whether the node's drain ends only once its load balancers have other healthy targets. The pods of a node that returns, or
+    /// that makes way for its replacement, may be ready only after that.
+    private func awaitsOtherTargets(_ name: String) -> Bool {
+        !acceptsOutages && applications?.returnPoints.removed.contains(name) == true
     }
 
     /// Waits until enough other nodes of the pool are available to take this one out of service.
@@ -73,21 +90,37 @@ extension ClusterDriver {
             let wait = ApplicationWait(node: name, state: state, cluster: cluster, context: context, kubelets: kubelets, drain: options)
             try await waitUntilPodsCanMove(from: wait, options)
             // A control plane node waits later, when it is removed from the API endpoint.
-            let isExcludedFromLoadBalancers =
-                state.machines[name]?.role == .worker ? try await cluster.node(name)?.isExcludedFromLoadBalancers == true : false
-            let targets = TargetWait(isExcludedFromLoadBalancers ? cloud?.loadBalancerService : nil)
-            try await targets.untilDraining(name, state: state, context: context)
+            let isWorker = state.machines[name]?.role == .worker
+            let isExcluded = isWorker ? try await cluster.node(name)?.isExcludedFromLoadBalancers == true : false
+            let targets = TargetWait(cloud?.loadBalancerService)
+            if isExcluded { try await targets.untilDraining(name, state: state, context: context) }
+            let others = isExcluded || !awaitsOtherTargets(name) ? [] : await peers(of: name, state: state)
+            let dependents = try await targets.dependents(of: name, besides: others, state: state)
             let hasKubelet = try await evict(from: wait, options)
             try await applications?.finishDrain(wait)
             // Only kubelet unmounts volumes.
             if hasKubelet { try await waitForVolumes(toLeave: name, cluster: cluster, context: context) }
-            try await targets.untilDeregistered(name, state: state, context: context)
+            if !others.isEmpty { try await leaveLoadBalancers(dependents, wait) }
+            if isExcluded { try await targets.untilDeregistered(name, state: state, context: context) }
             return .changed
         } catch  where (error as? SlipwayError)?.retry != .transient {
             // The node stays after a failure or an interrupt, so return it to service.
             _ = try? await uncordon(name, cluster: cluster, context: context)
             throw error
         }
+    }
+
+    /// Takes a drained node out of the load balancers, once those that depended on it have another healthy target.
+    private func leaveLoadBalancers(_ dependents: [ServiceBalancer], _ wait: ApplicationWait) async throws {
+        guard let service = cloud?.loadBalancerService else { return }
+        let (name, state, context) = (wait.node, wait.state, wait.context)
+        let targets = TargetWait(service)
+        try await targets.untilReplaced(name, in: dependents, by: await peers(of: name, state: state), state: state, context: context)
+        try await update(name, cluster: wait.cluster, context: context) { [runID] in
+            NodePatch.cordoned($0, run: runID, isExcludedFromLoadBalancers: true)
+        }
+        try await targets.untilDraining(name, state: state, context: context)
+        try await targets.untilDeregistered(name, state: state, context: context)
     }
 
     private func waitUntilPodsCanMove(from wait: ApplicationWait, _ options: DrainOptions) async throws {

@@ -171,7 +171,7 @@ private struct FencedLoadBalancers: LoadBalancerService {
     let cloud: FencedCloud
 
     func targets(_ cluster: ClusterIdentity) async throws -> [String: TargetState] { try await base.targets(cluster) }
-    func healthyTargets(_ cluster: ClusterIdentity) async throws -> [Set<String>] { try await base.healthyTargets(cluster) }
+    func serviceBalancers(_ cluster: ClusterIdentity) async throws -> [ServiceBalancer] { try await base.serviceBalancers(cluster) }
     func endpointRoutes(_ cluster: ClusterIdentity, to machine: String) async throws -> Bool {
         try await base.endpointRoutes(cluster, to: machine)
     }

@@ -3,7 +3,7 @@ import Planning
 
 /// The checks of a command's plan after its audit. The first that objects decides the exit code.
 enum PlanCheck: CaseIterable {
-    case objects, volumes, pods, outages, kubeletPolicy, cloud, newMachines, release, assets
+    case objects, volumes, pods, outages, loadBalancers, kubeletPolicy, cloud, newMachines, release, assets
 }
 
 /// The result of one `PlanCheck`.
@@ -71,6 +71,8 @@ struct PlanChecks {
         case .volumes: return losses.volumes
         case .pods: return losses.pods
         case .outages: return losses.outages
+        case .loadBalancers:
+            return try await LoadBalancerCheck(planned: planned, cloud: open.cloud, accepting: losses.accepting).verdict()
         case .kubeletPolicy: return deliversSpec ? kubeletPolicy : nil
         case .cloud: return try await cloud()
         case .newMachines: return try await refusal { try await checkNewMachines() }

@@ -25,7 +25,7 @@ public final class FakeCloud: CloudWithDefaults, LoadBalancerService, VolumeServ
         public var leaveEndpoint: (@Sendable (ClusterIdentity, String) async throws -> Void)?
         /// The load balancer targets. If nil, there are none and the call isn't logged.
         public var targets: (@Sendable (ClusterIdentity) async throws -> [String: TargetState])?
-        public var healthyTargets: (@Sendable () -> [Set<String>])?
+        public var serviceBalancers: (@Sendable () -> [ServiceBalancer])?
         public var setRoute: (@Sendable (ClusterIdentity, IPv4CIDR, String) async throws -> Void)?
         public var deleteRoute: (@Sendable (ClusterIdentity, IPv4CIDR) async throws -> Void)?
         public var consoleTail: (@Sendable (ClusterIdentity, String, Int) async throws -> [String])?
@@ -71,7 +71,7 @@ public final class FakeCloud: CloudWithDefaults, LoadBalancerService, VolumeServ
     public func checkNewMachines(_ machines: [DesiredMachine], of spec: Cluster) {}
     public func obstacle(toResizing machine: String, of cluster: ClusterIdentity, to instanceType: String) -> Obstacle? { nil }
     public func obstacles(to deletion: Deletion) -> [Obstacle] { [] }
-    public func healthyTargets(_ cluster: ClusterIdentity) -> [Set<String>] { stubs.healthyTargets?() ?? [] }
+    public func serviceBalancers(_ cluster: ClusterIdentity) -> [ServiceBalancer] { stubs.serviceBalancers?() ?? [] }
 
     public func checkPermissions(toCreate spec: Cluster, as cluster: ClusterIdentity) async throws -> [String] {
         try await stubs.checkPermissions?(spec) ?? []
