@@ -15,6 +15,29 @@ import Testing
             controller: controller.map { .init(kind: "ReplicaSet", name: $0) })
     }
 
+    @Test(arguments: [false, true]) func failedReplacementStopsThisRunAndTheNext(skipsPodWait: Bool) async throws {
+        let pods = Mutex([pod("web-1", controller: "web"), pod("web-2", controller: "web")])
+        let api = FakeClusterAccess { answers in
+            answers.podsOnNode = { _ in pods.withLock { $0.filter(\.isReady) } }
+            answers.pods = { _ in pods.withLock { $0 } }
+            answers.evict = { old in
+                var replacement = pod("new-\(old.name)", controller: "web")
+                replacement.isReady = false
+                pods.withLock { [replacement] in $0 = $0.filter { $0.uid != old.uid } + [replacement] }
+                return .accepted
+            }
+        }
+        var drain = DrainOverrides()
+        drain.skipsPodWait = skipsPodWait
+        let restart = PodRestart(api: api, run: TestClock().context, drain: drain, say: { _ in })
+        for _ in 1...2 {
+            let succeeded = (try? await restart(on: "a")) != nil
+            #expect(succeeded == skipsPodWait)
+        }
+        let ready = pods.withLock { $0.filter(\.isReady).map(\.name) }
+        #expect(ready == (skipsPodWait ? [] : ["web-2"]))
+    }
+
     /// This holds even with the override that lets a drain delete unmanaged pods.
     @Test func unmanagedPodIsKeptAndNotWaitedFor() async throws {
         let evicted = Mutex<[String]>([])
