@@ -35,11 +35,31 @@ extension PlanAnnotator {
             loaded = (try await AppliedSpec.read(for: state, in: open.context.store).cluster.spec.images ?? []).map(\.name)
         }
         let kept = Set((desired.spec.images ?? []).map(\.name))
-        let tags = loaded.filter { !kept.contains($0) }.joined(separator: ", ")
-        guard !tags.isEmpty else { return plan }
+        let dropped = loaded.filter { !kept.contains($0) }
+        guard !dropped.isEmpty else { return plan }
+        let users = seen.cluster.api.status == .ready ? try await workloads(using: Set(dropped)) : []
+        let stillUsed = users.isEmpty ? "" : "; still used by \(TerminalText.listed(users, atMost: 5))"
         var plan = plan
-        plan.warnings.append("dropping \(tags) from current and new machines; pods and rollbacks that use a dropped tag may fail")
+        plan.warnings.append(
+            "dropping \(dropped.joined(separator: ", ")) from current and new machines; "
+                + "pods and rollbacks that use a dropped tag may fail\(stillUsed)")
         return plan
+    }
+
+    /// Returns the controllers whose pod templates have one of these images.
+    private func workloads(using images: Set<String>) async throws -> [String] {
+        let cluster = try await open.clusterAccess(state.refreshed(by: seen.cloud))
+        var found: [String] = []
+        for (group, kind) in [("apps", "Deployment"), ("apps", "StatefulSet"), ("apps", "DaemonSet"), ("batch", "CronJob")] {
+            for object in try await cluster.get(path: "/apis/\(group)/v1/\(kind.lowercased())s")?["items"]?.elements ?? [] {
+                let pod = (object["spec"]?["jobTemplate"] ?? object)["spec"]?["template"]?["spec"]
+                let containers = ["initContainers", "containers"].flatMap { pod?[$0]?.elements ?? [] }
+                let used = containers.compactMap { $0["image"]?.text.flatMap { ContainerImage($0) }?.description }
+                guard !images.isDisjoint(with: used), let metadata = object["metadata"] else { continue }
+                found.append("\(kind) \(metadata["namespace"]?.text ?? "")/\(metadata["name"]?.text ?? "")")
+            }
+        }
+        return found
     }
 
     /// Adds the expected effects on Kubernetes objects to a plan: which are deleted with their add-ons, which data and outside changes are

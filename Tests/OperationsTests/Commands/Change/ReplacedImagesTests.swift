@@ -1,6 +1,7 @@
 import ClusterModel
 import Crypto
 import Foundation
+import SimulatedCloud
 import StateStore
 import Synchronization
 import TestSupport
@@ -30,9 +31,17 @@ import Testing
             #expect(try await load("website:1", harness) == [])
             let warnings = try await load("web:2", harness)
             #expect(warnings == ["machines keep docker.io/library/web:1, too; --replace drops other tags"])
+            harness.simulator.network(try await harness.uid) { network in
+                for (name, image) in [("blog", "website:1"), ("shop", "web:2")] {
+                    network.objects["Deployment/default/\(name)"] = [
+                        "kind": "Deployment", "metadata": ["name": .string(name), "namespace": "default"],
+                        "spec": ["template": ["spec": ["containers": [["image": .string(image)]]]]],
+                    ]
+                }
+            }
             let dropped = try await load("web:3", replacing: true, harness)
             let tags = "dropping docker.io/library/web:1, docker.io/library/web:2 from current and new machines"
-            #expect(dropped == ["\(tags); pods and rollbacks that use a dropped tag may fail"])
+            #expect(dropped == ["\(tags); pods and rollbacks that use a dropped tag may fail; still used by Deployment default/shop"])
             #expect(try await load("website:1", replacing: true, harness) == [])
             let images = try await harness.state().desired.spec.images?.map(\.name)
             #expect(images == ["docker.io/library/web:3", "docker.io/library/website:1"])
