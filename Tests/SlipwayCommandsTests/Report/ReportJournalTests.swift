@@ -33,8 +33,9 @@ import Testing
                 *'=slipway-*') echo 'cannot open a journal file' >&2; exit 1 ;;
                 esac
                 """
-            try Data(journalctl.utf8).write(to: URL(filePath: "\(program.folder)/journalctl"))
-            let run = try await program.run("chmod +x journalctl; PATH=$PWD:$PATH sh -c \(JournalScript.text.shellWord)")
+            // Another test's child may inherit the open file, and Linux doesn't run a file that is open for writing.
+            try Data(journalctl.utf8).write(to: URL(filePath: "\(program.folder)/stand-in"))
+            let run = try await program.run("install stand-in journalctl; PATH=$PWD:$PATH sh -c \(JournalScript.text.shellWord)")
             #expect(run.code == 0 && run.messages.isEmpty)
             let sections = run.output.components(separatedBy: "\n\n")
             try #require(sections.count == 4)
