@@ -29,7 +29,8 @@ struct DependentApplicationTests {
     private func expectAPIOutlivesItsDatabase(in cluster: TwoZoneCluster) async throws {
         try await cluster.kubectl("create", "service", "clusterip", "db", "--tcp=8080")
         _ = try await deploy("db", kind: "StatefulSet", delay: 0, in: cluster)
-        let api = try await deploy("api", probe: "/bin/busybox wget --spider -T 1 http://$DB_SERVICE_HOST:8080/busybox", in: cluster)
+        let api = try await deploy(
+            "api", probe: "/bin/busybox timeout 1 /bin/busybox wget -qO- http://$DB_SERVICE_HOST:8080/hostname", in: cluster)
         let old = try unwrap(try await api.list().first?.name, "the API has no pod")
         try await set("instanceType=local.medium", in: cluster)
         var wasReplacedFirst = false
@@ -90,7 +91,7 @@ struct DependentApplicationTests {
                     - name: main
                       image: "\(Self.image)"
                       imagePullPolicy: Never
-                      command: [/bin/busybox, httpd, -f, -p, "8080", -h, /bin]
+                      command: [/bin/busybox, httpd, -f, -p, "8080", -h, /etc]
                       readinessProbe:
                         exec: {command: [/bin/busybox, sh, -c, "\(probe)"]}
                         initialDelaySeconds: \(delay)
