@@ -18,7 +18,10 @@ struct RunEnding {
     }
 
     var text: Advice {
-        let changes = machines.changes.map { "\(counted($0.machines.count, "machine")) \($0.verb)" }
+        let changes = machines.changes.enumerated().map { index, change in
+            let count = change.machines.count
+            return "\(index == 0 ? counted(count, "machine") : "\(count)") \(change.verb)"
+        }
         let result = "finished: cluster \(cluster) \(condition)" + (changes.isEmpty ? "" : " (\(changes.joined(separator: ", ")))")
         switch intent {
         case .delete: return "\(result)"
