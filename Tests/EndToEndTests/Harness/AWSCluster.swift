@@ -117,7 +117,8 @@ struct AWSCluster: Sendable {
         try await store.slipway("replace", "-f", "\(harness.folder)/aws.yaml").expect(0)
         var rolls: [ProgramResult] = []
         let (all, fewest) = try await withLoadBalancer { loadBalancer in
-            try await traffic.during(loadBalancer: loadBalancer) {
+            try await expectMoveToANewZoneRefused()
+            return try await traffic.during(loadBalancer: loadBalancer) {
                 rolls.append(
                     try await store.slipway(
                         "rolling-update", "cluster", Self.name, "--pool", "nodes", "--yes", "-o", "json"
@@ -150,6 +151,14 @@ struct AWSCluster: Sendable {
         try check(new.count == 3 && Set(new).isDisjoint(with: old), "the control plane is now \(new)")
         try await expectAPIRestartedWithoutFailure(on: new)
         try await store.expectHealthy(Self.name, wait: "8m")
+    }
+
+    /// The Service's load balancer has no subnet in that zone.
+    private func expectMoveToANewZoneRefused() async throws {
+        let moved = specification(type: "t3.large").replacing(/(nodes|other), zones: \[[^\]]*\]/) { "\($0.1), zones: [us-east-1d]" }
+        let path = "\(harness.folder)/moved.yaml"
+        try Data(moved.utf8).write(to: URL(filePath: path))
+        try await store.slipway("apply", "-f", path, "--yes").expect(77).expectErrors(contain: "\(Self.name)-service reaches only")
     }
 
     /// Calls `body` with the address of a load balancer for the traffic's Service. It is deleted with the cluster.
