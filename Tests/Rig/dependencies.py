@@ -181,7 +181,7 @@ def cron_job_fits_nowhere(cluster: Cluster) -> None:
 
 @story
 def revert_after_a_kill(cluster: Cluster) -> None:
-    for flags in (["reconcile"], ["rolling-update", "--skip-pod-wait"]):
+    for flags in (["reconcile"], ["rolling-update", "--skip-pod-wait"], ["rolling-update"]):
         app = with_single_pod(cluster)
         spec = cluster.read(app)["spec"]
         app.can_start = False
@@ -190,6 +190,8 @@ def revert_after_a_kill(cluster: Cluster) -> None:
         app.can_start = True
         if flags == ["reconcile"]:
             cluster.resize("small")
+        if flags == ["rolling-update"]:
+            cluster.patch(app, {"metadata": {"annotations": {"slipway.dev/allow-downtime": "true"}}})
         cluster.require(*flags, "--yes")
         assert cluster.read(app)["spec"] == spec and history(cluster) == [None] and not is_cordoned(cluster)
         wait_until("the rollout has ended", lambda app=app: cluster.is_rolled_out(app))

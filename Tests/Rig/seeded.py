@@ -126,7 +126,8 @@ def roll(cluster: Cluster, seed: int) -> list[str]:
         faults.append("stopped by a healthy deploy")
     if last.code == 0 and strands_the_cron_job(cluster, before) != any("/nightly" in text for text in preview["warnings"]):
         faults.append("silent about a CronJob")
-    if has_unfinished_move(cluster, team):
+    # A refused rerun changes nothing, so it leaves the killed run's rollout too.
+    if last.says("run-started") and has_unfinished_move(cluster, team):
         faults.append("rollout left behind")
     return [outcome, *faults]
 

@@ -12,8 +12,6 @@ package struct ApplicationStatus: Sendable {
     var isCountGuessed = false
     /// The `spec` of the controller's pod template.
     var templateSpec: JSONValue?
-    /// The labels that the controller selects its pods by.
-    var selector: [String: String] = [:]
     /// The reasons why pods that Kubernetes calls ready are listed here as unready, by UID.
     var doubts: [String: String] = [:]
     /// The pods that haven't finished, or nil if so many are ready that they weren't listed.
@@ -49,6 +47,7 @@ package struct ApplicationStatus: Sendable {
         let owner = try await cluster.owner(of: application)
         var status = Self(needs: Availability(of: application, wanted: 0), policy: RolloutPolicy(of: application, controller: owner))
         guard owner?["metadata"]?["annotations"]?[Application.exemptionAnnotation]?.text != "true" else { return nil }
+        var labels: [String: String] = [:]
         if application.path != nil {
             guard let owner else { return nil }
             let (spec, counts) = (owner["spec"], owner["status"])
@@ -56,12 +55,12 @@ package struct ApplicationStatus: Sendable {
             status.needs.minReadySeconds = spec?["minReadySeconds"]?.number ?? 0
             status.needs.isOrdered = spec?["podManagementPolicy"] == "OrderedReady"
             status.templateSpec = spec?["template"]?["spec"]
-            status.selector = spec?["selector"]?["matchLabels"]?.members.compactMapValues(\.text) ?? [:]
             status.reportedReady = counts?[application.isDaemonSet ? "numberAvailable" : "availableReplicas"]?.number ?? 0
             // The count lags, which won't do where a single member matters.
             guard status.reportedReady <= listedPods + discounting || application.kind == "StatefulSet" else { return status }
+            labels = spec?["selector"]?["matchLabels"]?.members.compactMapValues(\.text) ?? [:]
         }
-        let pods = try await cluster.pods(namespace: application.namespace, labels: status.selector)
+        let pods = try await cluster.pods(namespace: application.namespace, labels: labels)
             .filter { $0.application == application && !$0.isFinished }
         status.pods = pods
         if application.path == nil {

@@ -11,12 +11,13 @@ struct MoveRollout: Sendable {
     let application: Application
     let wait: ApplicationWait
 
-    /// Undoes the unfinished moves of a node's pods.
-    static func takeBackAll(_ wait: ApplicationWait) async {
+    /// Undoes the unfinished moves of a node's pods. A failure is only reported.
+    /// - Parameter pods: the pods to consider, or nil for all on the node.
+    static func takeBackUnfinished(of pods: [PodObservation]? = nil, _ wait: ApplicationWait) async {
         do {
-            let pods = try await wait.cluster.pods(onNode: wait.node).filter { !$0.isEnding }.byApplication
-            let deployments = pods.filter { $0.key.kind == "Deployment" }.map { (application: $0.key, pods: $0.value) }
-            _ = try await deployments.concurrentMap(atOnce: 8) { application, pods in
+            let all = if let pods { pods } else { try await wait.cluster.pods(onNode: wait.node) }
+            let deployments = all.filter { !$0.isEnding }.byApplication.filter { $0.key.kind == "Deployment" }
+            _ = try await Array(deployments).concurrentMap(atOnce: 8) { application, pods in
                 guard let path = application.path else { return }
                 let policy = RolloutPolicy(of: application, controller: try await wait.cluster.get(path: path))
                 guard let old = pods.first(where: { $0.uid == policy.replacedPod }) else { return }
@@ -30,15 +31,15 @@ struct MoveRollout: Sendable {
     }
 
     /// - Throws: `.refused` if the API rejects the change.
-    func begin(_ status: ApplicationStatus) async throws { try await annotate(status, with: pod.uid) }
+    func begin(_ status: ApplicationStatus) async throws { try await annotate(status.policy, with: pod.uid) }
 
     /// Says in the rollout history what the new revision is. The Deployment itself isn't annotated, because its owner's later revisions
     /// would inherit the text.
     /// - Returns: false if the controller has yet to create the revision, or the API failed.
     func describe() async -> Bool {
         do {
-            guard let status = try await ApplicationStatus.read(application, from: wait.cluster) else { return true }
-            let all = try await revisions(status)
+            guard let deployment = try await readDeployment() else { return true }
+            let all = try await revisions(of: deployment)
             guard let index = all.firstIndex(where: isMarked) else { return false }
             let annotations = all[index]["metadata"]?["annotations"]
             // The controller keeps a cause that the owner has put on the Deployment.
@@ -72,18 +73,20 @@ struct MoveRollout: Sendable {
     /// Returns whether nothing is left to do.
     private func advanceTakeBack() async throws -> Bool {
         guard let old = try await wait.cluster.get(pod.reference)?["metadata"], old["deletionTimestamp"] == nil,
-            let status = try await ApplicationStatus.read(application, from: wait.cluster)
+            let deployment = try await readDeployment()
         else { return true }
-        guard status.policy.isObserved else { return false }
-        let marked = try await revisions(status).filter(isMarked)
+        let policy = RolloutPolicy(of: application, controller: deployment)
+        guard policy.isObserved else { return false }
+        let marked = try await revisions(of: deployment).filter(isMarked)
         // A version that the owner has deployed since inherits the mark. Removing it would add a copy of that version to the history.
         guard marked.count < 2 else { return true }
-        if status.policy.replacedPod == pod.uid {
+        if policy.replacedPod == pod.uid {
             // The old pod has the annotation's former value.
-            try await annotate(status, with: old["annotations"]?[RolloutPolicy.annotation]?.text)
+            try await annotate(policy, with: old["annotations"]?[RolloutPolicy.annotation]?.text)
             return false
         }
-        guard status.policy.isSettled else { return false }
+        guard !marked.isEmpty else { return true }
+        guard policy.isSettled else { return false }
         // Otherwise `kubectl rollout undo` would go to this revision, and not to the owner's previous one.
         for revision in marked {
             try await wait.cluster.delete(["apiVersion": "apps/v1", "kind": "ReplicaSet", "metadata": revision["metadata"] ?? [:]])
@@ -93,9 +96,13 @@ struct MoveRollout: Sendable {
 
     private var replicaSetsPath: String { "/apis/apps/v1/namespaces/\(application.namespace)/replicasets" }
 
+    /// Unlike `ApplicationStatus`, this also reads a Deployment that the user has exempted since the rollout began.
+    private func readDeployment() async throws -> JSONValue? { try await wait.cluster.get(path: application.path ?? "") }
+
     /// Returns the Deployment's ReplicaSets, oldest first.
-    private func revisions(_ status: ApplicationStatus) async throws -> [JSONValue] {
-        let selector = status.selector.map { "\($0.key)=\($0.value)" }.sorted().joined(separator: ",")
+    private func revisions(of deployment: JSONValue) async throws -> [JSONValue] {
+        let labels = deployment["spec"]?["selector"]?["matchLabels"]?.members.compactMapValues(\.text) ?? [:]
+        let selector = labels.map { "\($0.key)=\($0.value)" }.sorted().joined(separator: ",")
         let all = try await wait.cluster.get(path: "\(replicaSetsPath)?labelSelector=\(selector)")?["items"]?.elements ?? []
         let own = all.filter { revision in
             let owners = revision["metadata"]?["ownerReferences"]?.elements ?? []
@@ -112,9 +119,9 @@ struct MoveRollout: Sendable {
         revision["spec"]?["template"]?["metadata"]?["annotations"]?[RolloutPolicy.annotation]?.text == pod.uid
     }
 
-    private func annotate(_ status: ApplicationStatus, with uid: String?) async throws {
+    private func annotate(_ policy: RolloutPolicy, with uid: String?) async throws {
         do {
-            try await wait.cluster.patch(path: application.path ?? "", status.policy.patch(replacing: uid))
+            try await wait.cluster.patch(path: application.path ?? "", policy.patch(replacing: uid))
         } catch let error as SlipwayError where error.code == .failed && error.retry != .transient {
             throw SlipwayError(.refused, doing: "beginning a rollout of \(application)", cause: error.cause)
         }

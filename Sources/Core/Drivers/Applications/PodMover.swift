@@ -17,9 +17,12 @@ struct PodMover {
         let pod: PodObservation
         let status: ApplicationStatus?
         let held: ApplicationGuard.Held?
+        /// Whether this run or an earlier one may have begun a rollout that replaces the pod.
+        let mayHaveRollout: Bool
         var facts: PodMove.Facts
 
         var move: PodMove { PodMove(facts) }
+        var needsNoPreparation: Bool { move == .evict && !mayHaveRollout }
     }
 
     private let applications: ApplicationGuard
@@ -47,7 +50,8 @@ struct PodMover {
             var facts = PodMove.Facts(health(of: pod, status))
             facts.isNeeded = verdict.held[pod.uid] != nil
             if let status, [.ready, .interrupted].contains(facts.health) { facts.onlyPod = try await onlyPod(pod, status) }
-            cases.append(Case(pod: pod, status: status, held: verdict.held[pod.uid], facts: facts))
+            cases.append(
+                Case(pod: pod, status: status, held: verdict.held[pod.uid], mayHaveRollout: mayHaveRollout(pod, status), facts: facts))
         }
         moving.formIntersection(all.filter { !$0.isEnding }.map(\.uid))
         moving.subtract(due.map(\.uid))
@@ -60,6 +64,7 @@ struct PodMover {
     /// - Returns: nil if it is to be evicted now.
     /// - Throws: `.refused` if a single pod turns out not to work elsewhere, unless the drain is forced.
     mutating func advance(_ item: Case) async throws -> Kept? {
+        if item.mayHaveRollout, [.pullFirst, .evict].contains(item.move) { await rollouts.takeBack(item.pod) }
         guard let status = item.status else { return nil }
         do {
             return try await advance(item.pod, status, by: item.move, held: item.held)
@@ -100,15 +105,19 @@ struct PodMover {
         case .startFirst:
             return Kept(reason: try await rollouts.replace(pod, status))
         case .pullFirst:
-            await rollouts.takeBack(pod, status)
             return Kept(reason: try await pulls.pull(for: pod, of: status) ?? "its images are pulled")
         case .evict:
-            await rollouts.takeBack(pod, status)
             return nil
         }
     }
 
     // MARK: Facts
+
+    private func mayHaveRollout(_ pod: PodObservation, _ status: ApplicationStatus?) -> Bool {
+        if let status { return status.wanted == 1 && status.policy.replacedPod == pod.uid }
+        // The user may have exempted the application since, and then its controller wasn't read.
+        return pod.application?.kind == "Deployment" && (rollouts.hasBegun(for: pod) || applications.begunNodes.contains(wait.node))
+    }
 
     private mutating func health(of pod: PodObservation, _ status: ApplicationStatus?) -> PodMove.Health {
         guard let status, pod.traits?.allowsDowntime != true else { return .down }

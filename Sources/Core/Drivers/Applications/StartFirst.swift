@@ -58,11 +58,12 @@ struct StartFirst {
     mutating func hasHadTime(toStart pod: PodObservation) -> Bool { secondsKept(pod) >= ClusterDriver.pullTimeout / .seconds(1) }
 
     /// Undoes the pod's rollout, if this run or an earlier one has begun it. It would otherwise compete with the evicted pod's replacement.
-    mutating func takeBack(_ pod: PodObservation, _ status: ApplicationStatus) async {
+    mutating func takeBack(_ pod: PodObservation) async {
         begun[pod.uid] = nil
-        guard status.policy.replacedPod == pod.uid else { return }
-        await MoveRollout(pod: pod, application: status.application, wait: wait).takeBack()
+        await MoveRollout.takeBackUnfinished(of: [pod], wait)
     }
+
+    func hasBegun(for pod: PodObservation) -> Bool { begun[pod.uid] != nil }
 
     /// Undoes the rollouts whose old pods still run, and explains those that were too quick for that until now.
     mutating func finish() async {

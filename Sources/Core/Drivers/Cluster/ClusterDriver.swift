@@ -125,7 +125,7 @@ public struct ClusterDriver: Driver {
             return try await drain(step.address.name, options, state: state, cluster: cluster, context: context)
         case .uncordonNode:
             // The cordon is what makes a later run come here, so it goes last.
-            await MoveRollout.takeBackAll(try await wait(on: step.address.name, context))
+            await MoveRollout.takeBackUnfinished(try await wait(on: step.address.name, context))
             return try await uncordon(step.address.name, cluster: cluster, context: context)
         case .validateNode: return try await validate(step.address.name, state: state, cluster: cluster, context: context)
         }

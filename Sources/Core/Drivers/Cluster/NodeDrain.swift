@@ -76,8 +76,7 @@ private struct NodeDrain {
     }
 
     mutating func run() async throws {
-        // Nothing continues an earlier run's rollouts then.
-        if driver.overrides.skipsPodWait == true { await MoveRollout.takeBackAll(wait) }
+        if abandonsEarlierRollouts { await MoveRollout.takeBackUnfinished(wait) }
         while true {
             do {
                 guard let node = try await readNode(), try await advance(node) else { return }
@@ -89,6 +88,12 @@ private struct NodeDrain {
             // Pods that stop at once are gone after a few seconds.
             try await wait.context.run.pause(.milliseconds(now.timeIntervalSince(start) < 3 ? 500 : 1000))
         }
+    }
+
+    /// Whether an earlier run may have begun rollouts that this drain won't continue, because it only evicts.
+    private var abandonsEarlierRollouts: Bool {
+        guard let applications = driver.applications else { return driver.overrides.skipsPodWait == true }
+        return applications.begunNodes.contains(wait.node) && !applications.workingNodes.contains(wait.node)
     }
 
     mutating func cleanUp() async { await mover?.cleanUp() }
@@ -144,10 +149,9 @@ private struct NodeDrain {
             return
         }
         // Preparing single pods takes time, in which the guard's verdict on the others would go stale.
-        let isPlain: (PodMover.Case) -> Bool = { $0.move == .evict && $0.facts.onlyPod == nil }
-        let answers = try await evict(cases.filter(isPlain).map(\.pod), from: node)
+        let answers = try await evict(cases.filter(\.needsNoPreparation).map(\.pod), from: node)
         var singlePods: [PodObservation] = []
-        for item in cases where !isPlain(item) {
+        for item in cases where !item.needsNoPreparation {
             if let kept = try await mover?.advance(item) {
                 try await keep(item.pod, kept, after: answers)
             } else {
