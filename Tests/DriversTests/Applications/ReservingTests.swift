@@ -13,6 +13,19 @@ import Testing
             controller: .init(kind: "ReplicaSet", name: "web"))
     }
 
+    @Test func podThatRecoversBetweenTwoReadsIsNotTakenForDown() async throws {
+        let cluster = FakeClusterAccess { stubs in
+            stubs.get = { _ in ["spec": ["replicas": 1]] }
+            stubs.pods = { _ in [Self.pod("web-1", on: "a")] }
+        }
+        let stale = Self.pod("web-1", on: "a", isReady: false)
+        let application = try #require(stale.application)
+        let status = try #require(try await ApplicationStatus.read(application, from: cluster))
+        let plan = Plan(intent: .roll, cluster: StepHarness().state.identity, steps: [])
+        let applications = try #require(ApplicationGuard(for: plan, seen: nil, baseline: nil, drain: DrainOverrides()))
+        #expect(applications.isInterrupted(stale, status))
+    }
+
     @Test func podThatBecomesReadyAfterTheCordonWaitsForTheOtherNode() async throws {
         let (first, late) = (Self.pod("web-1", on: "a"), Self.pod("web-2", on: "b"))
         let starting = Self.pod("web-2", on: "b", isReady: false)

@@ -133,6 +133,8 @@ package final class ApplicationGuard: Sendable {
     /// change. A drain causes that itself, when it evicts something that the application depends on.
     func isInterrupted(_ pod: PodObservation, _ status: ApplicationStatus) -> Bool {
         let application = status.application
+        // The pod has become ready since the caller read it, and must not count as the one that keeps the application up.
+        if status.pods?.contains(where: { $0.uid == pod.uid && $0.isServing }) == true { return true }
         guard pod.phase == "Running", workingNodes.contains(pod.node ?? ""), let pods = status.pods else { return false }
         guard status.wanted > 0, !application.isDaemonSet, announced[application] == nil else { return false }
         let (ready, readyInThisRun) = state.withLock { (pods.count(where: $0.ledger.isUp), $0.ledger.usualCount(of: application)) }
