@@ -1,4 +1,5 @@
 import ClusterModel
+import Engine
 import Planning
 import SimulatedCloud
 import TestSupport
@@ -62,6 +63,22 @@ import Testing
             try await addLoadBalancer(in: ["local-a"], to: harness)
             try await reconcile(zones: ["local-b"], on: harness, skipsPodWait: true)
             #expect(workerZones(harness) == ["local-b"])
+        }
+    }
+
+    /// The other worker is in a zone that the load balancer lacks, and so stands for one that fails its health checks.
+    @Test func lastHealthyTargetIsNotStoppedForAResizeInPlace() async throws {
+        var spec = Self.spec(zones: ["local-a", "local-b"])
+        spec.spec.pools[0].update.strategy = .inPlace
+        try await CreatedCluster(spec, provider: .aws).copy { [spec] harness in
+            try await addLoadBalancer(in: ["local-a"], to: harness)
+            var larger = spec
+            larger.spec.pools[0].instanceType = "local.medium"
+            let failure = await #expect(throws: RunFailure.self) {
+                _ = try await ReconcileCluster(harness.context)("demo", spec: larger, yes: true) { _ in }
+            }
+            #expect(failure?.report.errors.first?.cause.hasSuffix("a healthy target of the load balancer shop") == true)
+            #expect(harness.simulator.changes.all("stopMachine \(Harness.worker)").isEmpty)
         }
     }
 

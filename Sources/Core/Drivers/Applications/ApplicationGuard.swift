@@ -57,6 +57,8 @@ package final class ApplicationGuard: Sendable {
     let announced: [Application: Outage]
     /// The applications whose only pod the preview has announced to be evicted.
     let singlePodOutages: [Application: Outage]
+    /// The nodes whose drain takes an application down, as the preview has shown.
+    let nodesWithOutages: Set<String>
     /// The applications whose new pod the preview has promised to start first.
     private let startingFirst: Set<Application>
     private let onlyEvicts: Bool
@@ -77,6 +79,7 @@ package final class ApplicationGuard: Sendable {
                 .map { ($0.application, $0) },
             uniquingKeysWith: { first, _ in first })
         singlePodOutages = (plan.outages ?? []).filter { $0.cause == .singleReplica }.keyed(by: \.application)
+        nodesWithOutages = Set([announced, singlePodOutages].flatMap(\.values).flatMap(\.nodes))
         startingFirst = Set(plan.startsFirst ?? [])
         onlyEvicts = drain.onlyEvicts == true
         let known = Set((seen?.cloud.machines ?? []).map(\.name)).union(plan.targets(of: .deleteMachine))

@@ -55,10 +55,11 @@ extension ClusterDriver {
 
     private var acceptsOutages: Bool { applications?.isForced ?? true }
 
-    /// Returns whether the node's drain ends only once its load balancers have other healthy targets. The pods of a node that returns, or
-    /// that makes way for its replacement, may be ready only after that.
+    /// Returns whether the node's drain ends only once its load balancers have other healthy targets.
     private func awaitsOtherTargets(_ name: String) -> Bool {
-        !acceptsOutages && applications?.returnPoints.removed.contains(name) == true
+        guard let applications, !acceptsOutages else { return false }
+        // An announced outage may last until the node, or its replacement, is in service.
+        return applications.returnPoints.removed.contains(name) || !applications.nodesWithOutages.contains(name)
     }
 
     /// Waits until enough other nodes of the pool are available to take this one out of service.
