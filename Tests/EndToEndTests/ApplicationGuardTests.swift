@@ -95,7 +95,7 @@ struct ApplicationGuardTests {
             try check(report.contains("2 of 3 nodes reachable; not checked: \(worker)"), "traffic doesn't name the node:\n\(report)")
 
             let type = try await changeInstanceType(in: cluster)
-            try await pods.run("rolling-update", keeping: 1).expect(0).expectErrors(contain: "kubelet isn't running: not waiting for")
+            try await pods.run("rolling-update", keeping: 1).expect(0).expectErrors(contain: "kubelet can't stop pods: not waiting for")
             try check(try await pods.count() == 2, "the roll ended before the last pod was ready")
             try check(try await instanceTypes(in: cluster) == [type, type], "the pool isn't two workers of type \(type)")
             try await cluster.expectSettled()

@@ -219,3 +219,38 @@ def failed_check_harms_no_other_pool(cluster: Cluster) -> None:
     run = cluster.roll("--check", "./typo.sh")
     expect_no_harm(cluster)
     assert run.code == 77 and run.says("typo.sh") and not run.says("still missing")
+
+
+@story
+def failed_drain_blames_no_other_application(cluster: Cluster) -> None:
+    """Both pools have a pod of `web`, and each drain fails after it has evicted its own."""
+    cluster.create(east=(1, "small"), west=(1, "small"))
+    blogs = [App(f"blog-{pool}", 1, pool=pool) for pool in ("east", "west")]
+    cluster.deploy(App("web", 2, is_apart=True), *blogs)
+    for app in blogs:
+        app.can_start = False
+    cluster.resize("medium", "east", "west")
+    run = cluster.roll("--drain-timeout", "20s")
+    expect_no_harm(cluster)
+    assert run.code == 77 and run.says("/blog") and not run.says("still missing")
+
+
+@story
+def pods_move_once_when_a_pool_shrinks(cluster: Cluster) -> None:
+    cluster.create(nodes=(3, "large"))
+    cluster.deploy(*(App(f"db{number}", 1, "StatefulSet", mebibytes=500) for number in range(6)))
+    cluster.require("set", "pools.nodes.count=1", "pools.nodes.instanceType=local.medium")
+    assert cluster.roll().code == 0 and not cluster.monitor.harmed()
+    assert len(cluster.kubelets.containers) == 12, f"6 databases have had {len(cluster.kubelets.containers)} pods"
+
+
+@story
+def api_crashes_without_its_database(cluster: Cluster) -> None:
+    cluster.create(nodes=(1, "small"))
+    db = App("db", 1, "StatefulSet", start_time=1)
+    cluster.deploy(db, App("api", 1, depends_on="db", restarts_without_it=True))
+    cluster.require("set", "pools.nodes.update.soak=20s")
+    cluster.resize("medium")
+    run = cluster.roll(kill_at=once_at("soaking for", lambda: cluster.release(db)))
+    assert run.code == 0 and list(cluster.monitor.dips) == ["db"], f"the roll exited with {run.code}"
+    assert cluster.pods("api")[0]["status"]["containerStatuses"][0]["restartCount"] > 0

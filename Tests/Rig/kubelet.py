@@ -25,6 +25,7 @@ class Container:
     can_start: bool
     reported: object = None
     was_ready: bool = False
+    was_restarted: bool = False
 
 
 def has_missing_image(pod: Object) -> bool:
@@ -71,6 +72,8 @@ class Kubelets:
             is_interrupted = time.time() < app.spell_end or app.depends_on not in (None, *available)
             ready = is_healthy and not is_interrupted
             reason = INTERRUPTED if is_healthy and is_interrupted and container.was_ready else None
+            container.was_restarted |= app.restarts_without_it and reason is not None
+            restarts += container.was_restarted
             if state != "starting" and container.reported != (state, restarts, ready, reason):
                 status = self.status(state, restarts, ready, reason)
                 change = {"metadata": {"resourceVersion": metadata["resourceVersion"]}, "status": status}

@@ -54,6 +54,8 @@ class App:
     unready: set[str] = field(default_factory=set)
     # The pods are ready only while this application has a ready pod.
     depends_on: str | None = None
+    # As with a liveness probe that calls that application.
+    restarts_without_it: bool = False
     # The time at which a spell ends in which no pod is ready.
     spell_end: float = 0
 

@@ -36,7 +36,7 @@ import Testing
     @Test(arguments: [nil, 40] as [Int?]) func textDoesNotReadAsAFailure(height: Int?) async throws {
         let run = try await roll("", height: height)
         #expect(run.code == 0, "\(run)")
-        #expect(run.messages.contains("needs a new plan: kubelet has stopped on demo-nodes-a-1"), "\(run)")
+        #expect(run.messages.contains("needs a new plan: kubelet or containerd has stopped on demo-nodes-a-1"), "\(run)")
         #expect(run.messages.contains("planning again"), "\(run)")
         #expect(!run.messages.contains("failed"), "\(run)")
     }

@@ -117,7 +117,8 @@ enum MachineScript {
             machine.start(services, &etcd, moment)
             if machine.crashes != nil { return .success(machine.watch(services)) }
         case .stopServices(let services): machine.stop(services)
-        case .readKubeletState: return .success((machine.status(of: .kubelet, moment) ?? "inactive") + "\n")
+        case .readKubeletState:
+            return .success([NodeService.kubelet, .containerd].map { (machine.status(of: $0, moment) ?? "inactive") + "\n" }.joined())
         case .watchServices(let services): return .success(machine.watch(services))
         case .listUnhealthyServices(let services, let skipsStopped):
             return .success(machine.unhealthy(services, skipsStopped: skipsStopped, hasQuorum: contents.hasQuorum(cluster, moment), moment))

@@ -186,7 +186,7 @@ import Testing
         #expect(drain.next(pods: pods, nodeIsReady: nodeIsReady, now: start) == .evict(pods))
         drain.answered(pods[0], .accepted, now: start)
         #expect(drain.next(pods: pods, nodeIsReady: nodeIsReady, now: start + 4) == .wait, "a short timeout doesn't end this wait")
-        #expect(drain.progress(pods) == "kubelet isn't running: waiting 5 seconds for Services to stop using the evicted pods")
+        #expect(drain.progress(pods) == "kubelet can't stop pods: waiting 5 seconds for Services to stop using the evicted pods")
         #expect(drain.next(pods: pods, nodeIsReady: nodeIsReady, now: start + 5) == .done)
     }
 

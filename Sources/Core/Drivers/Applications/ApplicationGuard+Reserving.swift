@@ -22,6 +22,7 @@ extension ApplicationGuard {
         if action == .drain, !isForced { try await checkNewPods(of: groups, wait) }
         let isReserved = try await wait.until("checking that applications keep a ready pod", givesUp: isForced) {
             let statuses = try await read(groups.mapValues(\.count), wait)
+            releaseAbandoned(statuses)
             let found: ApplicationWait.Obstacle? = state.withLock { state in
                 if let obstacle = obstacle(to: action, statuses, wait, in: state) { return obstacle }
                 for status in statuses { state.ledger.reserve(groups[status.application] ?? [], status, on: node) }
@@ -35,6 +36,12 @@ extension ApplicationGuard {
         if !isReserved { wait.context.warn("\(node): an application may lose its last ready pod, because of --force-drain") }
     }
 
+    private func releaseAbandoned(_ statuses: [ApplicationStatus]) {
+        change { state in
+            for status in statuses { state.ledger.releaseRecovered(status, on: state.abandoned) }
+        }
+    }
+
     private func obstacle(
         to action: Action, _ statuses: [ApplicationStatus], _ wait: ApplicationWait, in state: State
     ) -> ApplicationWait.Obstacle? {
@@ -44,7 +51,9 @@ extension ApplicationGuard {
         for status in statuses {
             let holders = ignoresHolders ? [] : state.ledger.holders(of: status.application, besides: node)
             if let failed = holders.intersection(state.failed).min() {
-                return .final(status, "the pods of \(status.application) that were on \(failed) are still missing")
+                let problem = "the pods of \(status.application) that were on \(failed) are still missing"
+                let mayRecover = state.abandoned.contains(failed) && status.unreadyPod?.isStarting == true
+                return mayRecover ? .pods(status, problem, isProgressing: false) : .final(status, problem)
             }
             let isLast = state.ledger.isLast(status, on: node)
             let takesTurns = action != .restart && (status.needs.losesOneAtATime || status.needs.isOrdered)
@@ -123,6 +132,7 @@ extension ApplicationGuard {
         let statuses = try await read(counts, wait)
         let serving = statuses.filter { groups[$0.application] != nil }
         try await checkSurvivors(of: serving, wait)
+        releaseAbandoned(serving)
         var held: [String: Held] = state.withLock { state in
             var held: [String: Held] = [:]
             for status in serving {

@@ -29,6 +29,8 @@ package final class ApplicationGuard: Sendable {
         var restarting: [String: Set<Application>] = [:]
         /// Nodes that won't finish in this run.
         var failed: Set<String> = []
+        /// The ones among them whose drain has failed or never began, so that their remaining pods stay.
+        var abandoned: Set<String> = []
         /// The node that needs another one to stay open, because it has all pods of an application and adds no machine first.
         var needsRoom: String?
         /// Applications that have been checked for pods that don't start.
@@ -65,11 +67,14 @@ package final class ApplicationGuard: Sendable {
     let state: Mutex<State>
 
     /// Returns nil if the user has waived the guard, or if the plan takes the cluster down on purpose.
-    /// - Parameter seen: the observation that the plan was based on.
-    package init?(for plan: Plan, seen: Observation?, baseline: Baseline?, drain: DrainOverrides) {
+    /// - Parameters:
+    ///   - seen: the observation that the plan was based on.
+    ///   - failedStarts: the machines that the command has failed to bring back from a stop.
+    package init?(for plan: Plan, seen: Observation?, baseline: Baseline?, drain: DrainOverrides, failedStarts: Set<String> = []) {
         guard drain.skipsPodWait != true, !plan.takesClusterDown else { return nil }
         func machines(where passes: (MachineCondition) -> Bool) -> Set<String> { seen?.machines(where: passes) ?? [] }
-        let running = machines { $0.power == .running }
+        // No container has survived the stop, whatever the API still shows.
+        let running = machines { $0.power == .running }.subtracting(failedStarts.intersection(machines(where: \.lacksKubelet)))
         let nodes = seen?.cluster.api.status == .ready ? seen?.cluster.nodes ?? [] : []
         returnPoints = ReturnPoints(plan)
         servingNodes = machines(where: \.runsPods).intersection(nodes.map(\.name))

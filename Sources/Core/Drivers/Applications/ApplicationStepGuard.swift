@@ -29,11 +29,14 @@ private struct ApplicationStepGuard: StepGuard {
         do {
             outcome = try await next()
         } catch  where [.cordonNode, .drainNode].contains(step.action.name) && (error as? SlipwayError)?.retry != .transient {
-            applications.change { $0.ledger.releaseUntouched(on: node) }
+            applications.change { _ = $0.abandoned.insert(node) }
             throw error
         }
         if step.terminatesPods { applications.recordDown(node) }
-        if step.action.name == .admitNode { applications.recordUp(node) }
+        if step.action.name == .admitNode {
+            applications.recordUp(node)
+            applications.recordKubeletStarted(on: node)
+        }
         if case .machine(.startServices(let services)) = step.action, services.contains(.kubelet) {
             applications.recordKubeletStarted(on: node)
         }

@@ -148,10 +148,10 @@ struct PodLedger: Sendable {
         if accounts[application]?.reserved.isEmpty == true { accounts[application] = nil }
     }
 
-    /// Frees the reservations of a node whose drain has failed, for the applications that haven't lost a pod there.
-    mutating func releaseUntouched(on node: String) {
-        for application in applications(on: node) where ended.isDisjoint(with: accounts[application]?.reserved[node] ?? []) {
-            release(application, on: node)
+    /// Frees the reservations of nodes that keep their remaining pods, once the application has made up for those that it lost there.
+    mutating func releaseRecovered(_ status: ApplicationStatus, on nodes: Set<String>) {
+        for node in nodes where applications(on: node).contains(status.application) && shortfall(status, on: node) == nil {
+            release(status.application, on: node)
         }
     }
 

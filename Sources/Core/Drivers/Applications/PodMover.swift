@@ -147,7 +147,7 @@ struct PodMover {
         if let obstacle = policy.obstacle(toReplacing: pod, among: pods, budgets: []) { return obstacle }
         guard wait.uses(\.startFirst) else { return .turnedOff }
         let outage = applications.singlePodOutages[status.application]
-        // Only the forecast knows whether a second pod has room.
+        // Only the forecast knows whether a second pod has room, on a node and in its quota.
         if let outage, outage.mayPass != true { return .noRoom }
         // Once a second pod exists, neither a budget nor a quota can prevent it.
         guard pods.count == 1 else { return nil }

@@ -78,7 +78,8 @@ struct Soak: Sendable {
         let after = applications.state.withLock { $0.ledger }
         let wereReady = ready
         ready = [:]
-        for status in statuses {
+        for var status in statuses {
+            awaitProof(of: &status, now: wait.context.run.now())
             let application = status.application
             let busy = before.holders(of: application, besides: "").union(after.holders(of: application, besides: ""))
             let staying = status.activePods.filter { !busy.contains($0.node ?? "") && $0.traits?.allowsDowntime != true }
@@ -99,6 +100,14 @@ struct Soak: Sendable {
         return nil
     }
 
+    /// Counts the pods that have yet to stay ready for long enough as ready, and prolongs the soak until they have.
+    private mutating func awaitProof(of status: inout ApplicationStatus, now: Date) {
+        guard !status.doubts.isEmpty else { return }
+        for (index, pod) in (status.pods ?? []).enumerated() where status.doubts[pod.uid] != nil { status.pods?[index].isReady = true }
+        status.doubts = [:]
+        end = max(end, now.addingTimeInterval(Self.interval))
+    }
+
     private mutating func isDeploying(_ status: ApplicationStatus, now: Date) -> Bool {
         guard let advance = rollouts.lastAdvance(of: status, now: now) else { return false }
         return now.timeIntervalSince(advance) < Self.longestDisturbance
@@ -114,7 +123,10 @@ struct Soak: Sendable {
             return pod.traits?.readySince.map { now - $0 < Self.recoveryTime } == true
         }
         let all = try await wait.cluster.pods(namespace: nil).filter { !$0.isFinished }.byApplication
-        return all.filter { $0.key != damaged && !$0.key.isDaemonSet && $0.value.allSatisfy(isRestarting) }.keys.min()
+        let restarting = all.filter { $0.key != damaged && !$0.key.isDaemonSet && $0.value.allSatisfy(isRestarting) }
+        // Its own dependents are unready too, but their pods are older.
+        let newestPods = restarting.mapValues { $0.map(\.created).max() ?? 0 }
+        return newestPods.max { ($0.value, $1.key) < ($1.value, $0.key) }?.key
     }
 
     private mutating func restart(because disturbance: String, _ wait: ApplicationWait) {

@@ -24,6 +24,7 @@ extension ClusterDriver {
         let name = step.address.name
         let arrival = await watch.generation
         try await cordons.run {
+            try await taintSurplusWorkers(besides: name, cluster: cluster, context: context)
             for case .poolAvailable(let pool, let least) in step.guards {
                 try await checkAvailability(
                     of: pool, least: least, without: name, after: arrival, state: state, cluster: cluster, context: context)
@@ -46,6 +47,16 @@ extension ClusterDriver {
             await watch.recordCordoned(name)
         }
         return .changed
+    }
+
+    /// Steers evicted pods away from the workers that go later, so that they move only once. Replaced workers have a step for that. These
+    /// have none, because a plan that an earlier release saved must still have the same steps.
+    private func taintSurplusWorkers(besides name: String, cluster: any ClusterAccess, context: StepContext) async throws {
+        guard await !watch.hasTaintedSurplus else { return }
+        _ = try await surplusWorkers.subtracting([name]).sorted().concurrentMap(atOnce: 8) { worker in
+            try await taint(worker, cluster: cluster, context: context)
+        }
+        await watch.recordTaintedSurplus()
     }
 
     /// Returns the nodes that can stand in for a worker in the Services' load balancers.

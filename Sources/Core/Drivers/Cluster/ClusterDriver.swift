@@ -21,6 +21,8 @@ public struct ClusterDriver: Driver {
     let applications: ApplicationGuard?
     package var evictionOrder = EvictionOrder()
     package var absent = AbsentMachines()
+    /// The workers that the plan drains and removes without a replacement.
+    package var surplusWorkers: Set<String> = []
     /// The check for stopped kubelets, or nil if the run has no observation to compare them with.
     let kubelets: KubeletCheck?
     /// The user's options, for the evictions that a taint needs.

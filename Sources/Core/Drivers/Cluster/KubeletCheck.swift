@@ -6,7 +6,9 @@ import Synchronization
 /// Checks during a run whether machines still run kubelet. The API can't tell, because it shows a node as ready for most of a minute after
 /// its kubelet has stopped.
 package final class KubeletCheck: Sendable {
-    private static let script = HostScript(.readKubeletState, "systemctl is-active \(NodeService.kubelet.unit) || true")
+    /// Without containerd, kubelet ends no pod either.
+    private static let script = HostScript(
+        .readKubeletState, "systemctl is-active \(NodeService.kubelet.unit) \(NodeService.containerd.unit) || true")
     /// The time that systemd gets to restart a kubelet that has just exited.
     private static let restartTimeout: Duration = .seconds(5)
 
@@ -44,7 +46,8 @@ package final class KubeletCheck: Sendable {
     static func stalePlan(stoppedOn machine: String) -> SlipwayError {
         var error = SlipwayError(
             .refused, doing: "checking kubelets before pods are terminated",
-            cause: "kubelet has stopped on \(machine) since the plan was created", hint: "run the same command again to get a new plan")
+            cause: "kubelet or containerd has stopped on \(machine) since the plan was created",
+            hint: "run the same command again to get a new plan")
         error.isStalePlan = true
         return error
     }
@@ -55,7 +58,7 @@ package final class KubeletCheck: Sendable {
         return try await RunContext.waiting {
             do {
                 let result = try await login.run(Self.script, on: machine, state: state, doing: "checking kubelet", timeout: .seconds(10))
-                return result.text.trimmingCharacters(in: .whitespacesAndNewlines) != "active"
+                return result.text.split(whereSeparator: \.isWhitespace) != ["active", "active"]
             } catch is SlipwayError {
                 try Task.checkCancellation()
                 unreachable.withLock { _ = $0.insert(machine) }

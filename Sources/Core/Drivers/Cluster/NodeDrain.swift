@@ -124,7 +124,7 @@ private struct NodeDrain {
         case .done:
             let left = remaining(on: node)
             if left > 0, !drain.hasKubelet {
-                wait.context.progress("kubelet isn't running: not waiting for \(TerminalText.counted(left, "pod")) to terminate")
+                wait.context.progress("kubelet can't stop pods: not waiting for \(TerminalText.counted(left, "pod")) to terminate")
             }
             return false
         case .wait: break

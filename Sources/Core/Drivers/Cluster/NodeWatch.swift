@@ -13,6 +13,7 @@ actor NodeWatch {
     /// Nodes that this run has cordoned. A watch may lag behind the run's own changes.
     private var cordoned: Set<String> = []
 
+    private(set) var hasTaintedSurplus = false
     /// The number of refreshes that have begun.
     private(set) var generation = 0
     /// The end of the last refresh, or nil if it hasn't succeeded.
@@ -57,6 +58,8 @@ actor NodeWatch {
     func hasBalancedNode(besides name: String) -> Bool { balanced.contains { $0 != name && !cordoned.contains($0) } }
 
     func balancedNodes(besides name: String) -> [String] { balanced.subtracting(cordoned).filter { $0 != name }.sorted() }
+
+    func recordTaintedSurplus() { hasTaintedSurplus = true }
 
     func recordCordoned(_ name: String) { cordoned.insert(name) }
 

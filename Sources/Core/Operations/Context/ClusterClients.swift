@@ -85,6 +85,8 @@ package struct ClusterClients: Sendable {
         cluster.cloudToken = infrastructure.cloudToken
         cluster.setsWebhooksAside = plan.startsNodes
         cluster.absent = machines.absent
+        cluster.surplusWorkers = plan.targets(of: .drainNode).intersection(plan.targets(of: .deleteMachine))
+            .intersection(seen?.cloud.machines.filter { $0.role == .worker }.map(\.name) ?? []).subtracting(plan.targets(of: .taintNode))
         cluster.evictionOrder = EvictionOrder(for: plan, seen: seen)
         let drivers: [Action.Kind: any Driver] = [
             .cloud: CloudDriver(

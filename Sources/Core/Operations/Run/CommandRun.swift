@@ -17,7 +17,9 @@ struct CommandRun {
     private var results: [OperationResult] = []
     private var hasUpgradeBackup = false
     private var wasStale = false
-    /// The machines that the command has started, and whose pods no stage has waited for.
+    /// The machines that were off, and that the command has set out to start.
+    private var started: Set<String> = []
+    /// The ones among them whose pods no stage has waited for.
     private var starting: Set<String> = []
 
     private var open: ClusterSession { planner.open }
@@ -119,6 +121,7 @@ struct CommandRun {
     private mutating func applySteps(of stage: ReviewedStage) async throws {
         let planned = stage.planned
         applications.track(planned.seen)
+        started.formUnion(planned.plan.machinesStartedFromOff)
         starting.formUnion(planned.plan.machinesStartedFromOff)
         do {
             let report = planned.plan.isEmpty ? try await recordSizes(seenBy: planned) : try await runSteps(of: stage)
@@ -153,6 +156,7 @@ struct CommandRun {
         var reviewed = stage.reviewed
         reviewed.baseline = applications.baseline
         reviewed.leaving = stages.skippable(in: planned)
+        reviewed.failedStarts = stages.failed.intersection(started)
         do {
             return try await open.run(reviewed, operation: kind.name)
         } catch let failure as RunFailure {
@@ -219,10 +223,10 @@ struct CommandRun {
     /// Only ready pods are protected, so a stage that can end pods is planned once those of the started machines are back.
     private mutating func planNextStage() async throws -> Planned? {
         let planned = try await stages.plan(with: planner)
-        let started = starting.subtracting(stages.failed)
-        guard let planned, !started.isEmpty, planned.seen.cluster.api.status == .ready, planned.plan.mayEndPods else { return planned }
+        let awaited = starting.subtracting(stages.failed)
+        guard let planned, !awaited.isEmpty, planned.seen.cluster.api.status == .ready, planned.plan.mayEndPods else { return planned }
         starting = []
-        await applications.awaitStartingPods(on: started)
+        await applications.awaitStartingPods(on: awaited)
         return try await stages.plan(with: planner)
     }
 

@@ -12,6 +12,8 @@ struct ReviewedPlan: Sendable {
     var baseline: Baseline?
     /// The workers that a later stage of the command deletes.
     var leaving: Set<String> = []
+    /// The workers that an earlier stage has started, and that have failed.
+    var failedStarts: Set<String> = []
 
     fileprivate init(_ audited: AuditedPlan, of planned: Planned) {
         plan = audited.plan

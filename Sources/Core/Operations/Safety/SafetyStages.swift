@@ -19,7 +19,8 @@ extension ClusterSession {
         let checks = RollChecks(Prober(clients: clients, run: context.run), plan: plan, state: state, broken: broken)
         return RunGuards(
             seen: seen, drain: reviewed.drain, gate: DisruptionGate(for: plan, api: clients.api, cloud: cloud),
-            applications: ApplicationGuard(for: plan, seen: seen, baseline: reviewed.baseline, drain: reviewed.drain),
+            applications: ApplicationGuard(
+                for: plan, seen: seen, baseline: reviewed.baseline, drain: reviewed.drain, failedStarts: reviewed.failedStarts),
             soaks: SoakTimes(of: plan, state: state, spec: state.desired.spec, seen: seen, drain: reviewed.drain), check: context.check,
             leaving: LeavingWorkers(reviewed.leaving, in: plan),
             problems: { try await problems($0, leaving: leaving, broken: degraded, checks: checks) },

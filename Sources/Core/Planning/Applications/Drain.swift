@@ -189,7 +189,7 @@ public struct Drain: Sendable {
             guard task.belongsToJob else { return "waiting for \(task.title) to finish, because no controller would run it again" }
             return "waiting for the Job's pod \(task.title) to finish, because of its emptyDir"
         }
-        if !hasKubelet { return "kubelet isn't running: waiting \(Drain.withdrawal) seconds for Services to stop using the evicted pods" }
+        if !hasKubelet { return "kubelet can't stop pods: waiting \(Drain.withdrawal) seconds for Services to stop using the evicted pods" }
         if silentSince != nil {
             return "\(count); the node isn't ready, but may still be stopping \(first.title): "
                 + "waiting out its grace period of \(first.gracePeriod)"

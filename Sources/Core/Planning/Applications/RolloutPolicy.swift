@@ -26,8 +26,9 @@ public struct RolloutPolicy: Sendable {
         case turnedOff = "update.startFirst is false"
         case earlierPlan = "an earlier release saved the plan"
 
-        /// Whether the obstacle often ends by itself, or through the owner's ordinary work.
-        var mayPass: Bool { [.paused, .stuck, .quota, .budget].contains(self) }
+        /// Whether the obstacle often ends by itself, or through the owner's ordinary work. A quota may have room at the drain only because
+        /// another application has just lost a pod.
+        var mayPass: Bool { [.paused, .stuck, .budget].contains(self) }
     }
 
     /// The state of a rollout, whoever has begun it.

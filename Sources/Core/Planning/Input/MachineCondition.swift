@@ -13,7 +13,8 @@ public struct MachineCondition: Sendable, Equatable {
 
     public let power: Power
     public let login: Login
-    /// Whether the machine accepts logins, and its kubelet isn't running. Its node shows as ready for most of a minute.
+    /// Whether the machine accepts logins, and its kubelet isn't running, or can neither start nor stop pods because containerd isn't.
+    /// Its node shows as ready for most of a minute.
     public let lacksKubelet: Bool
     /// Whether the machine accepts logins, and its etcd is stopped or has no data. Only meaningful on the control plane.
     let lacksEtcd: Bool
@@ -43,7 +44,7 @@ public struct MachineCondition: Sendable, Equatable {
             }
         let facts = host?.facts
         login = facts != nil ? .works : host == nil ? .notTried : .failed
-        lacksKubelet = facts.map { $0.services[.kubelet] != "active" } ?? false
+        lacksKubelet = facts.map { $0.services[.kubelet] != "active" || $0.services[.containerd] ?? "active" != "active" } ?? false
         lacksEtcd = facts.map { $0.services[.etcd] != "active" || !$0.hasEtcdData } ?? false
         role = entry?.role ?? record?.role ?? .worker
         // A worker's image may have an unused unit for etcd.

@@ -29,7 +29,8 @@ struct SinglePodForecast {
     func outage(of application: Application, pod: PodObservation, because obstacle: RolloutPolicy.Obstacle) -> Outage {
         var explanation = "down until the only ready pod has been replaced, because \(obstacle.rawValue)"
         if obstacle == .budget { explanation = "holds up the drain, because \(obstacle.rawValue), and is down if it is evicted" }
-        if reasonToOnlyEvict(pod) == nil, input.needs[application]?.wanted ?? 1 == 1, uses(\.pullFirst, for: pod) {
+        // A quota is likely to reject the pod that pulls them.
+        if obstacle != .quota, reasonToOnlyEvict(pod) == nil, input.needs[application]?.wanted ?? 1 == 1, uses(\.pullFirst, for: pod) {
             explanation += "; the images are pulled first"
         }
         var outage = Outage(application, .singleReplica, pods: [pod], explanation, needsConsent: false)

@@ -62,7 +62,8 @@ struct DrainRehearsal {
         queued = Array(layout.pods.indices.filter { layout.places[$0] == nil }.prefix(Self.failureLimit))
         let later = Set(layout.turns.flatMap { [$0.surge, $0.successor] }.compactMap(\.self))
         for node in later { scheduler.set(node, .absent, in: &scenario) }
-        for turn in layout.turns where (turn.surge ?? turn.successor).map({ layout.nodes[$0].isNew }) == true {
+        // Every node that is deleted has a taint that the scheduler prefers to avoid.
+        for turn in layout.turns where (turn.surge ?? turn.successor).map({ layout.nodes[$0].isNew }) != false {
             scheduler.set(turn.drained, .avoided, in: &scenario)
         }
         for node in layout.remaining where layout.nodes[node].isNew && !later.contains(node) { open(node) }

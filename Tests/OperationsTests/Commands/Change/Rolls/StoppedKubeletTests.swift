@@ -166,8 +166,52 @@ import Testing
             let seconds: Double = events.compactMap(\.duration).last ?? 0
             let lines: [String] = events.map(\.message)
             #expect(seconds >= 15 && seconds < 40)
-            #expect(lines.contains("kubelet isn't running: not waiting for 1 pod to terminate"), "\(lines)")
+            #expect(lines.contains("kubelet can't stop pods: not waiting for 1 pod to terminate"), "\(lines)")
             #expect(Self.readyPods(harness.simulator).count == 2)
+        }
+    }
+
+    /// A database's pod there never terminates, so it can start elsewhere only once the machine is off and its node is deleted.
+    @Test func machineWithoutContainerdIsStoppedBeforeItsNodeIsDeleted() async throws {
+        try await Self.cluster.copy { harness in
+            harness.simulator.machine(Self.first) { machine in
+                machine.services[.containerd] = "inactive"
+                machine.seemsReadyUntil = harness.clock.now.addingTimeInterval(90)
+            }
+            try await resize(harness, isInPlace: false)
+            let done = harness.events.all.filter { $0.kind == .stepDone && $0.address?.machine == Self.first }.compactMap(\.action)
+            #expect(done.filter { [.startServices, .stopMachine, .deleteNode].contains($0) } == [.stopMachine, .deleteNode])
+        }
+    }
+
+    /// The API shows its pods as they were before the stop, although none of them runs.
+    @Test func workerThatFailsToStartIsDrainedWithoutWaitingForReplacements() async throws {
+        try await Self.cluster.copy { harness in
+            var web = Simulator.Workload("web")
+            web.startSeconds = 100
+            try await deploy(web, on: [Self.first, Self.first], in: harness)
+            _ = try await StopCluster(harness.context)("demo", yes: true) { _ in }
+            let uid = try await harness.uid
+            // The monitor believes the API too.
+            harness.simulator.monitor?.allow(.applicationsStayUp)
+            harness.simulator.monitor?.allow(.podsRunAgain)
+            harness.simulator.fail { [simulator = harness.simulator, clock = harness.clock] call, isDone in
+                guard isDone, call.hasPrefix("run on \(Self.first)"), call.contains("systemctl enable"), call.contains("kubelet") else {
+                    return nil
+                }
+                simulator.machine(Self.first) { machine in
+                    machine.services[.kubelet] = "failed"
+                    machine.seemsReadyUntil = clock.now.addingTimeInterval(900)
+                }
+                simulator.network(uid) { network in
+                    for index in network.pods.indices { network.pods[index].isReady = true }
+                }
+                return nil
+            }
+            try await resize(harness, isInPlace: false)
+            let drain = harness.events.all.filter { $0.action == .drainNode && $0.address?.name == Self.first }
+            #expect(harness.events.all.contains { $0.message.hasPrefix("going on without") })
+            #expect(try #require(drain.compactMap(\.duration).last) < 60)
         }
     }
 
