@@ -254,3 +254,13 @@ def api_crashes_without_its_database(cluster: Cluster) -> None:
     run = cluster.roll(kill_at=once_at("soaking for", lambda: cluster.release(db)))
     assert run.code == 0 and list(cluster.monitor.dips) == ["db"], f"the roll exited with {run.code}"
     assert cluster.pods("api")[0]["status"]["containerStatuses"][0]["restartCount"] > 0
+
+
+@story
+def pod_takes_the_new_machine_of_another_pool(cluster: Cluster) -> None:
+    """The pod for which that machine was meant then preempts it."""
+    cluster.create(east=(1, "large"), west=(1, "large"))
+    cluster.deploy(App("pay", 1, mebibytes=2000, priority="high", pool="east"))
+    cluster.deploy(App("blog", 1, mebibytes=2000))
+    cluster.resize("medium", "east", "west")
+    assert causes(cluster) == {"blog": "preempted"}

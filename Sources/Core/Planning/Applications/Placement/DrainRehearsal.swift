@@ -15,6 +15,15 @@ struct DrainRehearsal {
         var stuckCount: Int { pending.count + held.count }
     }
 
+    /// Pools change at the same time, so one may be ahead of another by any amount.
+    private struct PoolOrder {
+        static let all = [false, true].flatMap { last in [false, true].map { PoolOrder(startsWithLastPool: last, surgesTogether: $0) } }
+
+        var startsWithLastPool = false
+        /// Whether each pool's first new machine is in service before any drain.
+        var surgesTogether = false
+    }
+
     /// A pod that finds no node has tried them all, so a hopeless plan isn't played to its end.
     private static let failureLimit = 200
 
@@ -36,8 +45,8 @@ struct DrainRehearsal {
     static func findings(in layout: RollLayout, input: ForecastInput) -> Findings {
         var rehearsal = DrainRehearsal(layout, input: input)
         let hasPools = Set(layout.turns.map { layout.nodes[$0.drained].machine?.pool }).count > 1
-        for startsWithLastPool in hasPools ? [false, true] : [false] {
-            for luck in Rescheduler.Luck.all { rehearsal.play(luck, startsWithLastPool: startsWithLastPool) }
+        for order in hasPools ? PoolOrder.all : [PoolOrder()] {
+            for luck in Rescheduler.Luck.all { rehearsal.play(luck, order) }
         }
         return rehearsal.findings
     }
@@ -56,7 +65,7 @@ struct DrainRehearsal {
         }
     }
 
-    private mutating func play(_ luck: Rescheduler.Luck, startsWithLastPool: Bool) {
+    private mutating func play(_ luck: Rescheduler.Luck, _ order: PoolOrder) {
         (scenario, waiting, self.luck) = (Rescheduler.Scenario(), [:], luck)
         scenario.packs = luck.packs
         queued = Array(layout.pods.indices.filter { layout.places[$0] == nil }.prefix(Self.failureLimit))
@@ -67,10 +76,13 @@ struct DrainRehearsal {
             scheduler.set(turn.drained, .avoided, in: &scenario)
         }
         for node in layout.remaining where layout.nodes[node].isNew && !later.contains(node) { open(node) }
-        // Pools change at the same time, and surplus machines leave last.
+        // Surplus machines leave last.
         let isSurplus = { (turn: RollLayout.Turn) in turn.surge == nil && turn.successor == nil }
         let pools = Dictionary(grouping: layout.turns.filter { !isSurplus($0) }) { layout.nodes[$0.drained].machine?.pool ?? "" }
-        let ordered = pools.sorted { startsWithLastPool ? $0.key > $1.key : $0.key < $1.key }.flatMap(\.value)
+        let ordered = pools.sorted { order.startsWithLastPool ? $0.key > $1.key : $0.key < $1.key }.flatMap(\.value)
+        if order.surgesTogether {
+            for surge in pools.values.compactMap(\.first?.surge).sorted() { open(surge) }
+        }
         for turn in ordered + layout.turns.filter(isSurplus) where failures < Self.failureLimit { play(turn) }
     }
 
