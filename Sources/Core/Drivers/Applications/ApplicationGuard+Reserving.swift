@@ -36,7 +36,8 @@ extension ApplicationGuard {
         if !isReserved { wait.context.warn("\(node): an application may lose its last ready pod, because of --force-drain") }
     }
 
-    private func releaseAbandoned(_ statuses: [ApplicationStatus]) {
+    /// Frees what the nodes with a failed drain have reserved, if the applications have all their pods again.
+    func releaseAbandoned(_ statuses: [ApplicationStatus]) {
         change { state in
             for status in statuses { state.ledger.releaseRecovered(status, on: state.abandoned) }
         }
@@ -108,80 +109,6 @@ extension ApplicationGuard {
         }
     }
 
-    /// The reason why an application can't do without one of its pods yet.
-    struct Held {
-        var obstacle: ApplicationWait.Obstacle
-        /// Whether the pod only waits for a replacement, and not for its turn.
-        var isLast = false
-    }
-
-    struct Verdict {
-        var statuses: [Application: ApplicationStatus]
-        /// By the pod's UID.
-        var held: [String: Held]
-    }
-
-    /// Reads the applications of pods that are due for eviction, and finds the pods that they can't do without yet.
-    func verdict(on due: [PodObservation], _ wait: ApplicationWait) async throws -> Verdict {
-        let groups = state.withLock { state in due.filter(state.ledger.mayServe) }.guarded
-        var counts = groups.mapValues(\.count)
-        if workingNodes.contains(wait.node) {
-            let unready = due.filter { !$0.isReady }.byApplication
-            counts.merge(unready.mapValues { _ in 0 }) { ready, _ in ready }
-        }
-        let statuses = try await read(counts, wait)
-        let serving = statuses.filter { groups[$0.application] != nil }
-        try await checkSurvivors(of: serving, wait)
-        releaseAbandoned(serving)
-        var held: [String: Held] = state.withLock { state in
-            var held: [String: Held] = [:]
-            for status in serving {
-                held.merge(reserveAndHold(groups[status.application] ?? [], status, on: wait.node, in: &state)) { first, _ in first }
-            }
-            return held
-        }
-        for (uid, item) in held.sorted(by: { $0.key < $1.key }) {
-            held[uid]?.obstacle = try await addressing(item.obstacle, wait) ?? item.obstacle
-        }
-        return Verdict(statuses: statuses.keyed(by: \.application), held: held)
-    }
-
-    /// Reserves an application's ready pods on the node, and returns those that have to stay for now.
-    private func reserveAndHold(_ pods: [PodObservation], _ status: ApplicationStatus, on node: String, in state: inout State) -> [String:
-        Held]
-    {
-        func holdingAll(because problem: String, isProgressing: Bool) -> [String: Held] {
-            Dictionary(uniqueKeysWithValues: pods.map { ($0.uid, Held(obstacle: .pods(status, problem, isProgressing: isProgressing))) })
-        }
-        let application = status.application
-        if let other = state.ledger.earlierHolder(of: status, before: node), !isAnnounced(application, on: node) {
-            return holdingAll(because: Self.turnProblem(status, first: other), isProgressing: !state.failed.contains(other))
-        }
-        state.ledger.reserve(pods, status, on: node)
-        if state.ledger.nodesWithoutKubelet.contains(node), state.earlierPods[node]?[application] == nil {
-            state.earlierPods[node, default: [:]][application] = status.pods.map { Set($0.map(\.uid)) }
-        }
-        guard !isAnnounced(application, on: node) else { return [:] }
-        if status.isReplacingMembers, workingNodes.contains(node) {
-            return holdingAll(because: "\(application) is rolling out, and may end another member at any moment", isProgressing: true)
-        }
-        // A replacement may have to wait for a node that this run has cordoned.
-        let isBusy = state.ledger.hasReservations(besides: state.failed.union([node]))
-        let due = Set(pods.map(\.uid))
-        let hasStayingPod = status.pods?.contains { $0.node == node && state.ledger.isUp($0) && !due.contains($0.uid) } == true
-        let last = state.ledger.isLast(status, on: node) && !hasStayingPod ? pods.max { $0.name < $1.name } : nil
-        let usual = harmed.entries[application]?.ready ?? 0
-        var held: [String: Held] = [:]
-        for pod in pods {
-            if pod.uid == last?.uid {
-                held[pod.uid] = Held(obstacle: .pods(status, Self.lastPodProblem(status, on: node), isProgressing: isBusy), isLast: true)
-            } else if let problem = state.ledger.claimTurn(of: pod, status, usual: usual) {
-                held[pod.uid] = Held(obstacle: .pods(status, problem, isProgressing: isBusy))
-            }
-        }
-        return held
-    }
-
     /// Waits until the pods that a drain has left on the node may be stopped with it.
     func checkStop(_ wait: ApplicationWait) async throws {
         let node = wait.node
@@ -205,7 +132,7 @@ extension ApplicationGuard {
 
     /// Checks that kubelet still runs on the nodes whose pods keep the applications up. One node for each application is enough.
     /// - Throws: a stale plan's error if one has stopped. The next plan takes that node first, and its guard doesn't count those pods.
-    private func checkSurvivors(of statuses: [ApplicationStatus], _ wait: ApplicationWait) async throws {
+    func checkSurvivors(of statuses: [ApplicationStatus], _ wait: ApplicationWait) async throws {
         guard !isForced, let kubelets = wait.kubelets else { return }
         func survivors() -> Set<String> {
             state.withLock { state in Set(statuses.compactMap { state.ledger.survivor(of: $0, besides: wait.node) }) }
@@ -217,11 +144,11 @@ extension ApplicationGuard {
         if let node = survivors().intersection(stopped.compactMap(\.self)).min() { throw KubeletCheck.stalePlan(stoppedOn: node) }
     }
 
-    private static func turnProblem(_ status: ApplicationStatus, first node: String) -> String {
+    static func turnProblem(_ status: ApplicationStatus, first node: String) -> String {
         "\(status.application) has its other pods on \(node), which goes first"
     }
 
-    private static func lastPodProblem(_ status: ApplicationStatus, on node: String) -> String {
+    static func lastPodProblem(_ status: ApplicationStatus, on node: String) -> String {
         "\(status.application) wants \(status.wanted) pods, and has no ready one besides those on \(node)"
     }
 }

@@ -137,22 +137,6 @@ package final class ApplicationGuard: Sendable {
             && status.policy.obstacle(toReplacing: pod, among: status.activePods, budgets: []) == nil
     }
 
-    /// Returns whether an unready pod belongs to an application that has fewer ready pods than it needs, and had them earlier in the
-    /// change. A drain causes that itself, when it evicts something that the application depends on.
-    func isInterrupted(_ pod: PodObservation, _ status: ApplicationStatus) -> Bool {
-        let application = status.application
-        // The pod has become ready since the caller read it, and must not count as the one that keeps the application up.
-        if status.pods?.contains(where: { $0.uid == pod.uid && $0.isServing }) == true { return true }
-        guard pod.phase == "Running", workingNodes.contains(pod.node ?? ""), let pods = status.pods else { return false }
-        guard status.wanted > 0, !application.isDaemonSet, announced[application] == nil else { return false }
-        let (ready, readyInThisRun) = state.withLock { (pods.count(where: $0.ledger.isUp), $0.ledger.usualCount(of: application)) }
-        // A killed run leaves its baseline, or at least its rollout.
-        let entry = harmed.entries[application]
-        let readyInEarlierRun = entry?.isReplacement(pod) == false ? entry?.ready ?? 0 : 0
-        let usual = max(readyInThisRun, readyInEarlierRun, status.policy.replacedPod == pod.uid ? 1 : 0)
-        return ready < min(usual, max(1, status.needs.minimum(usual: usual)))
-    }
-
     /// Changes the state, and wakes the steps that wait for their turn if that may have come.
     func change<Value>(_ body: (inout State) -> Value) -> Value {
         let (value, signal) = state.withLock { state in

@@ -85,8 +85,7 @@ package struct ClusterClients: Sendable {
         cluster.cloudToken = infrastructure.cloudToken
         cluster.setsWebhooksAside = plan.startsNodes
         cluster.absent = machines.absent
-        cluster.surplusWorkers = plan.targets(of: .drainNode).intersection(plan.targets(of: .deleteMachine))
-            .intersection(seen?.cloud.machines.filter { $0.role == .worker }.map(\.name) ?? []).subtracting(plan.targets(of: .taintNode))
+        cluster.surplusWorkers = plan.surplusWorkers(among: seen?.cloud.machines ?? [])
         cluster.evictionOrder = EvictionOrder(for: plan, seen: seen)
         let drivers: [Action.Kind: any Driver] = [
             .cloud: CloudDriver(
@@ -119,5 +118,14 @@ package struct ClusterClients: Sendable {
             await api.close()
             throw error
         }
+    }
+}
+
+extension Plan {
+    /// Returns the workers that the plan drains and deletes, and that have no replacement, which would give them a step for their taint.
+    fileprivate func surplusWorkers(among machines: [MachineRecord]) -> Set<String> {
+        let removed = targets(of: .drainNode).intersection(targets(of: .deleteMachine))
+        let workers = machines.filter { $0.role == .worker }.map(\.name)
+        return removed.intersection(workers).subtracting(targets(of: .taintNode))
     }
 }

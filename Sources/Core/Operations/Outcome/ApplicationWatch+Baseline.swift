@@ -12,6 +12,7 @@ extension ApplicationWatch {
         let own = Baseline(before: plan, towards: desired.spec, state: try await open.session.known(), seen: seen)
         let stored = try await open.notes().baseline
         let earlier = binding(stored)
+        if earlier == nil { isBaselineNew = true }
         baseline = isBaselineWaived ? nil : earlier?.including(own) ?? own
         if baseline != stored { try await open.note(.baseline(baseline)) }
     }
@@ -53,7 +54,7 @@ extension ApplicationWatch {
 
     /// In place, the last soak comes after the last change, so a run that ends during it leaves no drain that would repeat it.
     private func soakAgain(since baseline: Baseline, after plans: [Plan], state: ClusterState) async throws {
-        guard command.appliesSpec, plans.allSatisfy({ $0.targets(of: .drainNode).isEmpty }) else { return }
+        guard command.appliesSpec, !isBaselineNew, plans.allSatisfy({ $0.targets(of: .drainNode).isEmpty }) else { return }
         guard let time = state.machines.values.compactMap(desired.spec.soak).max() else { return }
         let context = StepContext(
             run: open.context.run, state: { state }, record: { _ in }, progress: { [open] in open.context.say("\($0)") })

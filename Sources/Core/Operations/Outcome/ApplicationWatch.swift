@@ -24,6 +24,8 @@ struct ApplicationWatch: Sendable {
     private var hadAPI = false
     /// The baseline that the command is held to.
     var baseline: Baseline?
+    /// Whether this command has stored the baseline, and no earlier run.
+    var isBaselineNew = false
     /// The baseline of a change that the command takes back.
     var droppedBaseline: Baseline?
 

@@ -34,8 +34,8 @@ struct PodRestart {
         if pod.isServing, before == 1, siblings.contains(where: { !$0.isReady }), pod.controller?.kind != "DaemonSet" {
             try report("\(pod.title) is its controller's last ready pod", about: pod)
         }
-        let isGoing = try await run.poll(every: .seconds(1), for: Self.evictionTimeout, acts: true, onTransientError: { _ in }) {
-            () -> Bool? in
+        let timeout = Self.evictionTimeout
+        let isGoing = try await run.poll(every: .seconds(1), for: timeout, acts: true, onTransientError: { _ in }) { () -> Bool? in
             switch try await api.evict(pod) {
             case .accepted, .gone: true
             case .impossible: false

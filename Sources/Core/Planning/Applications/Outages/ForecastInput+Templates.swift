@@ -20,7 +20,8 @@ extension ForecastInput {
             seen.cluster.workload?.pods[index] = pod.recreated(from: template.pod)
         }
         return changed.sorted { $0.key < $1.key }.map { application, names in
-            "\(application) has a change that is not yet deployed, and \(TerminalText.listed(names.sorted(), atMost: 3)) will restart with it"
+            let pods = TerminalText.listed(names.sorted(), atMost: 3)
+            return "\(application) has a change that is not yet deployed, and \(pods) will restart with it"
         }
     }
 
