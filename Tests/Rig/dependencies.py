@@ -253,7 +253,7 @@ def api_crashes_without_its_database(cluster: Cluster) -> None:
     cluster.resize("medium")
     run = cluster.roll(kill_at=once_at("soaking for", lambda: cluster.release(db)))
     assert run.code == 0 and list(cluster.monitor.dips) == ["db"], f"the roll exited with {run.code}"
-    assert cluster.pods("api")[0]["status"]["containerStatuses"][0]["restartCount"] > 0
+    assert run.says("the soak waits for") and run.says("because it has restarted")
 
 
 @story

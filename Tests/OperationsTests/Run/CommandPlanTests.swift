@@ -252,6 +252,7 @@ import Testing
             }
             try await reconcile(Self.spec { $0.pools[0].instanceType = "local.medium" }, on: harness)
             #expect(workers(harness) == ["demo-nodes-a-3", "demo-nodes-a-4"])
+            #expect(try await harness.store.notes(of: harness.state()).stoppedApplications == nil)
             let events = harness.events.all
             let failure = try #require(events.firstIndex { $0.kind == .stepFailed && $0.action == step })
             let lastOther = try #require(events[..<failure].last { $0.kind == .stepDone })

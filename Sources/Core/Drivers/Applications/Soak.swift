@@ -23,6 +23,8 @@ struct Soak: Sendable {
     /// The pods that were ready at the last check, by UID.
     private var ready: [String: PodObservation] = [:]
     private var rollouts = RolloutProgress()
+    /// The UIDs of the pods that have prolonged the soak.
+    private var doubted: Set<String> = []
     private var firstDamage: Date?
     private var lastDisturbance: String?
 
@@ -79,7 +81,7 @@ struct Soak: Sendable {
         let wereReady = ready
         ready = [:]
         for var status in statuses {
-            awaitProof(of: &status, now: wait.context.run.now())
+            awaitProof(of: &status, wait)
             let application = status.application
             let busy = before.holders(of: application, besides: "").union(after.holders(of: application, besides: ""))
             let staying = status.activePods.filter { !busy.contains($0.node ?? "") && $0.traits?.allowsDowntime != true }
@@ -101,11 +103,13 @@ struct Soak: Sendable {
     }
 
     /// Counts the pods that have yet to stay ready for long enough as ready, and prolongs the soak until they have.
-    private mutating func awaitProof(of status: inout ApplicationStatus, now: Date) {
-        guard !status.doubts.isEmpty else { return }
-        for (index, pod) in (status.pods ?? []).enumerated() where status.doubts[pod.uid] != nil { status.pods?[index].isReady = true }
-        status.doubts = [:]
-        end = max(end, now.addingTimeInterval(Self.interval))
+    private mutating func awaitProof(of status: inout ApplicationStatus, _ wait: ApplicationWait) {
+        for (index, pod) in (status.pods ?? []).enumerated() {
+            guard let doubt = status.doubts.removeValue(forKey: pod.uid) else { continue }
+            status.pods?[index].isReady = true
+            end = max(end, wait.context.run.now().addingTimeInterval(Self.interval))
+            if doubted.insert(pod.uid).inserted { wait.context.progress("the soak waits for \(pod.title): \(doubt)") }
+        }
     }
 
     private mutating func isDeploying(_ status: ApplicationStatus, now: Date) -> Bool {

@@ -25,7 +25,7 @@ extension ApplicationWatch {
         await awaitUnwatchedApplications(after: plans, stopped: stopped, isResumed: isResumed)
         try await verifyRunning(after: plans, stopped: stopped)
         // Applying a spec starts a stopped cluster too.
-        let hasStarted = (command.updatesAllMachines || command == .amend) && plans.contains { !$0.targets(of: .startMachine).isEmpty }
+        let hasStarted = (command.updatesAllMachines || command == .amend) && startsMachines
         if !stopped.isEmpty || hasStarted { try await open.note(.started) }
         await warnOfRemainingHarm()
     }

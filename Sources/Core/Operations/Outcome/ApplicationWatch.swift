@@ -22,6 +22,8 @@ struct ApplicationWatch: Sendable {
     private var formerNodes: [Application: Set<String>]?
     /// Whether the API was ready when the last stage was planned.
     private var hadAPI = false
+    /// Whether a stage has set out to start machines, even if it then failed.
+    var startsMachines = false
     /// The baseline that the command is held to.
     var baseline: Baseline?
     /// Whether this command has stored the baseline, and no earlier run.

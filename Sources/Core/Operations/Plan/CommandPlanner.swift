@@ -78,12 +78,15 @@ struct CommandPlanner {
     private func awaitRestartedApplications(before first: Planned) async throws -> Bool {
         guard run.command.awaitsApplications, first.plan.mayEndPods, first.seen.cluster.api.status == .ready else { return false }
         let running = first.seen.machines(where: \.runsPods)
-        let starting = (first.seen.cluster.workload?.pods ?? []).filter { $0.isStarting && !$0.isReady && running.contains($0.node ?? "") }
-        guard !starting.isEmpty, let stopped = try await open.notes().stoppedApplications.map(Set.init) else { return false }
-        let nodes = starting.filter { $0.application.map(stopped.contains) == true }.compactMap(\.node)
-        guard !nodes.isEmpty else { return false }
-        open.context.say("waiting for the applications that ran before the cluster was stopped")
-        await ApplicationWatch(open: open, command: run.command, desired: desired, drain: run.drain).awaitStartingPods(on: Set(nodes))
+        let pods = (first.seen.cluster.workload?.pods ?? []).filter { running.contains($0.node ?? "") }.byApplication
+        let starting = pods.filter { !$0.value.contains(where: \.isServing) && $0.value.contains(where: \.isStarting) }
+        guard !starting.isEmpty, let stopped = try await open.notes().stoppedApplications else { return false }
+        let awaited = stopped.filter { starting[$0] != nil }
+        guard !awaited.isEmpty else { return false }
+        let names = TerminalText.listed(awaited.map(\.description), atMost: 3)
+        open.context.say("waiting for applications that ran before the cluster was stopped: \(names)")
+        let nodes = Set(awaited.flatMap { starting[$0] ?? [] }.compactMap(\.node))
+        await ApplicationWatch(open: open, command: run.command, desired: desired, drain: run.drain).awaitStartingPods(on: nodes)
         return true
     }
 

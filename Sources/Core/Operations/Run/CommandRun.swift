@@ -121,6 +121,7 @@ struct CommandRun {
     private mutating func applySteps(of stage: ReviewedStage) async throws {
         let planned = stage.planned
         applications.track(planned.seen)
+        if !planned.plan.targets(of: .startMachine).isEmpty { applications.startsMachines = true }
         started.formUnion(planned.plan.machinesStartedFromOff)
         starting.formUnion(planned.plan.machinesStartedFromOff)
         do {
