@@ -4,7 +4,7 @@ import re
 import time
 from collections.abc import Callable
 
-from api import Object, wait_until
+from api import Object, is_ready, wait_until
 from cluster import Cluster
 from single_pods import is_cordoned, uids, with_single_pod
 from stories import causes, expect_clean_roll, expect_no_harm, explains_wait, story
@@ -73,6 +73,19 @@ def unready_spell(cluster: Cluster) -> None:
         cluster.deploy(app)
         cluster.resize("medium")
         expect_clean_roll(cluster, "medium", once_at(moment, lambda app=app: setattr(app, "spell_end", time.time() + 3)))
+
+
+@story
+def unready_while_the_plan_is_made(cluster: Cluster) -> None:
+    for seconds in (5, 600):
+        cluster.create(nodes=(1, "small"))
+        app = App("web", 1, start_time=1)
+        cluster.deploy(app)
+        cluster.resize("medium")
+        app.spell_end = time.time() + seconds
+        wait_until("the pod is unready", lambda: not any(map(is_ready, cluster.pods())))
+        # An application that stays down blocks nothing.
+        assert cluster.roll().code == 0 and bool(cluster.monitor.dips) == (seconds == 600), f"ready pods fell to {cluster.monitor.dips}"
 
 
 @story

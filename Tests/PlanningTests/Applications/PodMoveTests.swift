@@ -20,6 +20,7 @@ import Testing
         ("the last of several", facts(.ready, needed: true), .hold(.needed)),
         ("one of several whose database is down", facts(.interrupted), .hold(.interrupted)),
         ("one that never worked", facts(.down, othersMove: true), .evict),
+        ("one that turned unready just before the plan", facts(.undecided), .hold(.undecided)),
         ("the new pod of a rollout", facts(.takingOver), .hold(.takingOver)),
         ("a single replica", facts(.ready, only: only(nil, .startsFirst, pull: true)), .startFirst),
         ("a single replica whose database is down", facts(.interrupted, only: only(nil, .startsFirst)), .startFirst),

@@ -84,6 +84,7 @@ struct RigAPI: ClusterAccess {
         var pod = pod
         pod.traits?.created = rig.time(traits.created)
         pod.traits?.readySince = traits.readySince.map(rig.time)
+        pod.traits?.unreadySince = traits.unreadySince.map(rig.time)
         return pod
     }
 }

@@ -45,6 +45,8 @@ public struct PodObservation: Codable, Sendable, Equatable {
         @Boxed public var rules: SchedulingRules?
         /// The Unix time since which the pod has been ready without a restart.
         public var readySince: Int?
+        /// The Unix time at which the pod was last ready, or else at which it began to start. Nil if it is ready.
+        public var unreadySince: Int?
         /// True if one of its containers has restarted.
         public var hasRestarted: Bool?
 

@@ -98,6 +98,8 @@ struct PodMover {
             return Kept(reason: problem, obstacle: .pods(status, problem, isProgressing: false))
         case .hold(.takingOver):
             return Kept(reason: "it is about to replace its Deployment's only pod")
+        case .hold(.undecided):
+            return Kept(reason: "its application has no ready pod, and this one may soon be")
         case .hold(.promised(let obstacle)):
             return Kept(reason: try await rollouts.awaitEnd(of: obstacle, for: pod, status))
         case .hold(.goesLast):
@@ -123,7 +125,19 @@ struct PodMover {
         guard let status, pod.traits?.allowsDowntime != true else { return .down }
         if pod.isServing { return .ready }
         if isTakingOver(pod, status), !rollouts.hasHadTime(toStart: pod) { return .takingOver }
-        return applications.isInterrupted(pod, status) ? .interrupted : .down
+        if applications.isInterrupted(pod, status) { return .interrupted }
+        return mayRecover(pod, status) ? .undecided : .down
+    }
+
+    /// The plan may have seen the application during a short outage, such as a deploy of its database.
+    private mutating func mayRecover(_ pod: PodObservation, _ status: ApplicationStatus) -> Bool {
+        guard !status.isRunning, applications.workingNodes.contains(wait.node), applications.announced[status.application] == nil else {
+            return false
+        }
+        guard pod.phase == "Running", pod.isStarting, let since = pod.traits?.unreadySince else { return false }
+        let unreadySeconds = wait.context.run.now().timeIntervalSince1970 - Double(since)
+        // The second limit holds if the pod keeps restarting, or if the node's clock is ahead.
+        return unreadySeconds < NewestPod.startTimeout && rollouts.secondsKept(pod) < NewestPod.startTimeout
     }
 
     /// The controller ends the old pod as soon as the new one is ready, so an eviction could take the only one.
@@ -168,7 +182,7 @@ extension PodMover.Case {
         case .evict, .hold(.goesLast): false
         // A pod that waits for its turn depends on other nodes, which may be waiting for this one.
         case .hold(.needed): held?.isLast == true
-        case .startFirst, .pullFirst, .hold(.takingOver), .hold(.interrupted), .hold(.promised): true
+        case .startFirst, .pullFirst, .hold(.takingOver), .hold(.interrupted), .hold(.undecided), .hold(.promised): true
         }
     }
 }

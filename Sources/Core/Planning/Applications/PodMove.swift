@@ -14,6 +14,8 @@ public enum PodMove: Sendable, Equatable {
         case takingOver
         /// The pod has worked, and will again once its application recovers. A replacement might not.
         case interrupted
+        /// It is too early to tell whether the pod's application is down for good.
+        case undecided
         /// The user was told that the application stays up, but its new pod can't start first.
         case promised(RolloutPolicy.Obstacle)
         /// The eviction takes the application down. The node's other pods may depend on it, and their moves may yet fail.
@@ -27,6 +29,8 @@ public enum PodMove: Sendable, Equatable {
             self = .evict
         } else if facts.health == .takingOver {
             self = .hold(.takingOver)
+        } else if facts.health == .undecided {
+            self = .hold(.undecided)
         } else if let onlyPod = facts.onlyPod {
             self.init(onlyPod, facts)
         } else if facts.health == .interrupted {
@@ -75,6 +79,8 @@ extension PodMove {
         case interrupted
         /// The pod is starting for a rollout of an application that wants one.
         case takingOver
+        /// The pod has only just turned unready, or started, and its application has had no ready pod since the plan was created.
+        case undecided
         /// Nothing depends on the pod.
         case down
     }

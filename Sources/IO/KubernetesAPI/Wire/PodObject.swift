@@ -163,6 +163,7 @@ extension PodObject {
             requests: requests)
         traits.rules = schedulingRules
         traits.readySince = readySince
+        traits.unreadySince = unreadySince
         if status?.containerStatuses?.contains(where: \.hasRestartedByItself) == true { traits.hasRestarted = true }
         return traits
     }
@@ -172,6 +173,11 @@ extension PodObject {
         guard let ready = status?.conditions?.first(where: { $0.type == "Ready" && $0.status == "True" }) else { return nil }
         let times: [String?] = [ready.lastTransitionTime] + containers.map { $0.state?.running?["startedAt"]?.text }
         return times.compactMap(\.self).max().flatMap { try? Int(Date($0, strategy: .iso8601).timeIntervalSince1970) }
+    }
+
+    private var unreadySince: Int? {
+        let condition = status?.conditions?.first { $0.type == "Ready" && $0.status == "False" }
+        return condition?.lastTransitionTime.flatMap { try? Int(Date($0, strategy: .iso8601).timeIntervalSince1970) }
     }
 
     /// Honors the annotations with which owners tell cluster-autoscaler that the data is expendable.

@@ -80,7 +80,8 @@ struct StartFirst {
         applications.harmed.recordEvicted(rollout.pod)
     }
 
-    private mutating func secondsKept(_ pod: PodObservation) -> TimeInterval {
+    /// Returns the time since the drain first kept the pod.
+    mutating func secondsKept(_ pod: PodObservation) -> TimeInterval {
         let now = wait.context.run.now()
         let since = keptSince[pod.uid] ?? now
         keptSince[pod.uid] = since
