@@ -23,7 +23,8 @@ extension AWSCloud {
             var states: [String: TargetState] = [:]
             var healthy: [String: Set<String>] = [:]
             let own = try await ids(cluster).targetGroups
-            var balancers = try await serviceGroups(cluster)
+            // The API's load balancers have the cluster's tag too.
+            var balancers = try await serviceGroups(cluster).filter { !own.contains($0.id) }
             for group in own + balancers.map(\.id) {
                 let health = try await AWSInventory.missing("TargetGroupNotFound") {
                     try await aws.send(ELBv2.DescribeTargetHealthRequest(targetGroupArn: group)).targetHealthDescriptions
