@@ -158,7 +158,7 @@ struct AWSCluster: Sendable {
         let moved = specification(type: "t3.large").replacing(/(nodes|other), zones: \[[^\]]*\]/) { "\($0.1), zones: [us-east-1d]" }
         let path = "\(harness.folder)/moved.yaml"
         try Data(moved.utf8).write(to: URL(filePath: path))
-        try await store.slipway("apply", "-f", path, "--yes").expect(77).expectErrors(contain: "\(Self.name)-service reaches only")
+        try await store.slipway("apply", "-f", path).expect(77).expectErrors(contain: "\(Self.name)-service reaches only")
     }
 
     /// Calls `body` with the address of a load balancer for the traffic's Service. It is deleted with the cluster.
