@@ -35,7 +35,9 @@ public struct RotateCluster: Sendable {
                 do {
                     try await refuseSilentWorkers(in: session)
                     results += try await execute(secrets, in: session, drain: drain, preview: preview)
-                } catch let error as SlipwayError where error.code == .refused && !results.isEmpty {
+                } catch let error as SlipwayError where error.code == .refused {
+                    // A resumed rotation may have restarted pods before it has any result.
+                    guard !results.isEmpty || secrets.rotation?.restartsPods == true else { throw error }
                     throw error.after("the machines have the new keys beside the old ones, and the rotation is stored as unfinished")
                 }
                 secrets = secrets.advanced(now: context.run.now())
