@@ -72,6 +72,7 @@ import Testing
         let error = try await expectError(.refused) { try await cordon(Sample.worker, by: driver) }
         #expect(error.cause == "fewer than 2 other nodes of pool 'nodes' are ready to take pods")
         #expect(harness.log.all("api.patchNode").isEmpty)
+        #expect(error.isStalePlan == (reason == .cordoned), "another plan would remove the cordoned node first")
     }
 
     @Test func unavailableNodeCanAlwaysBeCordoned() async throws {

@@ -86,10 +86,13 @@ extension ClusterDriver {
         guard !hasEnough else { return }
         let down = await watch.unavailable(among: state.machines.values.filter { $0.pool == pool }.map(\.name).sorted())
         let named = down.isEmpty ? "them" : down.prefix(5).joined(separator: ", ") + (down.count > 5 ? " and others" : "")
-        throw SlipwayError(
+        var error = SlipwayError(
             .refused, doing: "taking the node out of service",
             cause: "fewer than \(least) other nodes of pool '\(pool)' are ready to take pods",
             hint: "fix \(named) first: \(slipway: "validate cluster \(state.name)")")
+        // A node that was down at planning goes first. If it has recovered, it may be waiting for one that is cordoned and goes later.
+        error.isStalePlan = await watch.hasOtherCordon(among: down)
+        throw error
     }
 
     // MARK: Drain

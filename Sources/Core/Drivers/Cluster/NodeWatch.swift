@@ -10,6 +10,7 @@ actor NodeWatch {
     private var open: [String: NodeObservation] = [:]
     /// Ready nodes that load balancers may route to.
     private var balanced: Set<String> = []
+    private var unschedulable: Set<String> = []
     /// Nodes that this run has cordoned. A watch may lag behind the run's own changes.
     private var cordoned: Set<String> = []
 
@@ -29,6 +30,7 @@ actor NodeWatch {
         if changes == nil {
             changes = try await cluster.nodeChanges(since: nil)
             (available, open, balanced) = ([:], [:], [])
+            unschedulable = []
         }
         (version, refreshed) = (changes?.version, clock.now())
         for name in changes?.deleted ?? [] {
@@ -38,6 +40,7 @@ actor NodeWatch {
         for node in changes?.changed ?? [] {
             forget(node.name)
             if node.isReady, node.labels[DesiredNode.excludeFromLoadBalancersLabel] == nil { balanced.insert(node.name) }
+            if node.unschedulable { unschedulable.insert(node.name) }
             guard node.takesPods else { continue }
             open[node.name] = node
             if let pool = state.machines[node.name]?.pool { available[pool, default: []].insert(node.name) }
@@ -55,6 +58,9 @@ actor NodeWatch {
 
     func unavailable(among names: [String]) -> [String] { names.filter { name in !available.values.contains { $0.contains(name) } } }
 
+    /// Returns whether an earlier run or a user has cordoned one of the nodes.
+    func hasOtherCordon(among names: [String]) -> Bool { !unschedulable.subtracting(cordoned).isDisjoint(with: names) }
+
     func hasBalancedNode(besides name: String) -> Bool { balanced.contains { $0 != name && !cordoned.contains($0) } }
 
     func balancedNodes(besides name: String) -> [String] { balanced.subtracting(cordoned).filter { $0 != name }.sorted() }
@@ -68,6 +74,7 @@ actor NodeWatch {
     private func forget(_ name: String) {
         for pool in Array(available.keys) { available[pool]?.remove(name) }
         balanced.remove(name)
+        unschedulable.remove(name)
         open[name] = nil
     }
 }

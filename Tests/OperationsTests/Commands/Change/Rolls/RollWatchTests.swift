@@ -39,6 +39,27 @@ import Testing
         }
     }
 
+    @Test func nodeThatRecoversDoesNotWaitForACordonedOneThatGoesLater() async throws {
+        try await Self.created.copy { harness in
+            let uid = try await harness.uid
+            var cluster = Self.cluster("local.medium")
+            cluster.spec.pools[0].update.maxSurge = .count(0)
+            cluster.spec.pools[0].update.maxUnavailable = .count(1)
+            harness.simulator.machine("demo-nodes-a-2") { $0.services[.kubelet] = "failed" }
+            harness.simulator.network(uid) { network in
+                for index in network.nodes.indices where network.nodes[index].name == "demo-nodes-a-3" {
+                    network.nodes[index].unschedulable = true
+                }
+            }
+            _ = try await RollCluster(harness.context)("demo", spec: cluster, yes: true) { _ in
+                harness.simulator.machine("demo-nodes-a-2") { $0.services[.kubelet] = "active" }
+            }
+            let workers = try await harness.state().machines.values.filter { $0.role == .worker }
+            #expect(workers.map(\.instanceType) == Array(repeating: "local.medium", count: 5))
+            #expect(harness.events.all.contains { $0.message.hasSuffix("planning again") })
+        }
+    }
+
     @Test(arguments: [UpdateStrategy.replace, .inPlace])
     func applicationOnOneNodeKeepsAReadyPod(_ strategy: UpdateStrategy) async throws {
         try await Self.created.copy { harness in
