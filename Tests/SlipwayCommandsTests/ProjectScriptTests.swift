@@ -76,6 +76,17 @@ import Testing
         #expect(run.output.contains("/toolchain/bin/clang build --build-system native"))
     }
 
+    @Test func onlyTestsOptimizeAndTheDemoKeepsTheirBuild() async throws {
+        let script = """
+            cp .swift-version version
+            for o in '--product slipway' --build-tests '--product slipway'; do
+              scripts/build $o >&2; grep -c '^Planning$' .build/toolchain/bin/optimized-in-debug.txt || true
+            done
+            """
+        let run = try await run(Self.build + script)
+        #expect(run.output == "0\n1\n1\n", "\(run)")
+    }
+
     @Test func warningFailsOnlyAStrictBuildEvenIfItIsOld() async throws {
         let run = try await run(Self.build + "cp .swift-version version; for o in '' '' --strict; do scripts/build $o >&2; echo $?; done")
         #expect(run.output == "0\n0\n1\n", "\(run)")
