@@ -276,6 +276,8 @@ import Testing
     /// Source lines that suggest deleting, restoring or replacing something and have no situation above, grouped by the reason.
     private static let others: [String: [String]] = [
         "RollWithDownMachineTests follows it": ["if it stays down, replace it: "],
+        "WrongFolderTests follows it": ["or forget the preview: "],
+        "it only reads logs": [#""logs \(cluster) --machine "#],
         "LoadBalancerCheckTests follows it": ["and then remove the old zone"],
         "the message says what would be lost, and the user has to opt in": [
             "unless you pass --delete-custom-objects: ", "unless you pass --delete-volumes: ", "too; --replace drops other tags",

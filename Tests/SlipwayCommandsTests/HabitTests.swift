@@ -72,7 +72,7 @@ import Testing
 
     @Test func readingCommandsDoNotChooseAmongSeveralClusters() async throws {
         try await Shell.withCluster { shell in
-            await shell.run("create", "cluster", "second", "--assets", "/mirror")
+            try await shell.createSecondCluster("second")
             let run = await shell.run("get", "machines")
             #expect(run.code == 64 && run.messages.contains(/demo,\s+second/), "\(run)")
         }

@@ -11,7 +11,7 @@ import Testing
             #expect(unnamed.code == 0 && unnamed.output == named.output, "\(unnamed)")
             #expect(await shell.run(verb, "cluster", "other", "-f", file).code == 65)
             // With a second cluster, not even a command that only reads can choose one.
-            await shell.run("create", "cluster", "second", "--assets", "/mirror")
+            try await shell.createSecondCluster("second")
             let neither = await shell.run(verb, "cluster")
             #expect(neither.code == 64 && neither.messages.replacing(/\s+/, with: " ").contains("a spec file with -f"), "\(neither)")
         }

@@ -67,9 +67,9 @@ import Testing
             #expect(nodesHave(0, shell))
             try await run(shell, update + spec(shell, token: 0) + ["--detailed-exit-code"])
 
-            // Neither the printed spec nor one without the version changes anything.
-            let printed = await shell.run("get", "spec", "demo").output
-            for text in [printed, printed.replacing(/\n +secretVersion: .*/, with: "")] {
+            // Only the JSON has the version.
+            let printed = await shell.run("get", "spec", "demo", "-o", "json").output
+            for text in [printed, await shell.run("get", "spec", "demo").output] {
                 #expect(try await run(shell, ["replace", "-f", shell.write(text, to: "printed.yaml")]).contains("no changes"))
             }
 

@@ -43,14 +43,14 @@ import Testing
 
     @Test func pullPrintsTheStateAndChangesNothing() async throws {
         try await Shell.withCluster { shell in
-            let before = try FolderCopy(of: shell.folder).digest
+            let before = try FolderCopy(of: "\(shell.folder)/state").digest
             let run = await shell.run("state", "pull", "demo")
             #expect(run.code == 0 && run.messages.isEmpty)
             let value = try JSONDecoder().decode(JSONValue.self, from: Data(run.output.utf8))
             #expect(JSONSchemaValidator(StateJSONSchema.pulled).problems(value) == [])
             #expect(value["desired"]?["metadata"]?["name"]?.text == "demo")
             #expect(await shell.run("state", "pull", "demo", "-o", "yaml").output.contains("lineage: "))
-            #expect(try FolderCopy(of: shell.folder).digest == before, "reading changes nothing")
+            #expect(try FolderCopy(of: "\(shell.folder)/state").digest == before, "reading changes nothing")
             #expect(await shell.run("state", "push", "demo").code == 64, "there is no command to write a state")
         }
     }

@@ -20,7 +20,7 @@ public struct RehearseCluster: Sendable {
     public func callAsFunction(
         _ name: String, spec: Cluster? = nil, deleting: Bool = false, seed: UInt64 = 1
     ) async throws -> (plan: Plan, rehearsal: Rehearsal) {
-        let stored = try await context.store.readState(name)
+        let stored = try await context.stateIfStored(of: name)
         guard var state = stored ?? spec.map({ ClusterState(lineage: "rehearsal", uid: "00000000", desired: $0) }) else {
             _ = try await Inspect(context).spec(name)
             throw SlipwayError(.bug, doing: "rehearsing", cause: "neither a state nor a spec")

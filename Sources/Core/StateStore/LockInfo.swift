@@ -13,6 +13,8 @@ public struct LockInfo: Codable, Sendable, Equatable {
     public var since: Date
     /// The version of Slipway.
     public var version: String
+    /// The kind of command, which only the logs of its runs keep.
+    @Transient public var kind: String?
 
     /// Returns the lock information for this process, starting now.
     public static func current(operation: String, version: String, context: RunContext = .live) -> LockInfo {

@@ -6,11 +6,14 @@ public struct RunOwner: Codable, Sendable, Equatable {
     public var host: String
     /// The id of the lock that the run held.
     public var lock: String
+    /// The kind of command, such as `reconcile` for a run that the user started with `apply -f`. Nil if the run's id says it.
+    public var commandKind: String?
 
     init(_ holder: LockInfo) {
         user = holder.user
         host = holder.host
         lock = holder.id
+        commandKind = holder.kind
     }
 }
 

@@ -11,7 +11,7 @@ extension ShellCommand {
         "sysctl", "terraform",
     ]
 
-    /// Splits a line of text at the spaces where it may be wrapped: all but those in a command, or in an option's quoted value. A command
+    /// Splits a line of text at the spaces where it may be wrapped: all but those in a command, or before a quoted value or a store. A command
     /// ends with the first word that ends in punctuation, or before a parenthesis.
     static func unbreakablePieces(of line: Substring) -> [Substring] {
         var pieces: [Substring] = []
@@ -27,7 +27,9 @@ extension ShellCommand {
                     word = next
                     if next.last.map(terminators.contains) == true { break }
                 }
-            } else if name.hasPrefix("--"), let next = shellWord(after: word, in: line), next.first == "'" {
+            } else if name.hasPrefix("--"), let next = shellWord(after: word, in: line),
+                next.first == "'" || name == "--state" && next.contains("/")
+            {
                 word = next
             }
             pieces.append(line[start..<word.endIndex])

@@ -21,6 +21,8 @@ struct Shell: Sendable {
     /// The terminal's height, or nil if there is no terminal.
     var height: Int?
     var environment: [String: String]
+    /// The folder of the default store. Tests share the process's own.
+    var workingDirectory: String?
     /// Replaces the simulator's access to machines.
     var hosts: (any HostAccess)?
     /// Replaces the simulator's cloud. It gets the command's environment.
@@ -91,7 +93,7 @@ struct Shell: Sendable {
         let page = Page(width: width, color: color, height: height)
         let typed = Mutex(answers)
         let hidden = Mutex(secretAnswers)
-        let commandEnvironment = CommandEnvironment(
+        var commandEnvironment = CommandEnvironment(
             console: Console(write: { output.add($0) }, writeError: { messages.add($0) }, output: page, messages: page),
             environment: environment, input: { Array(input.utf8) },
             answer: { typed.withLock { $0.isEmpty ? nil : $0.removeFirst() } },
@@ -109,12 +111,21 @@ struct Shell: Sendable {
             }, overrides: { try Simulation.overrides($0, $1) }, digests: Self.digests,
             // Reminders go by real time, so they would appear in the output whenever the host is busy.
             reminderInterval: .seconds(86_400))
+        if let workingDirectory { commandEnvironment.defaultStore = "\(workingDirectory)/state" }
         let code = await SlipwayMain.main(arguments, in: commandEnvironment) { try await CachingParser.shared.asyncParse($0) }
         let run = Run(code: code, output: output.all, messages: messages.all)
         if !color, height == nil {
             #expect(!(run.output + run.messages).contains("\u{1B}"), "escape codes on a plain page", sourceLocation: sourceLocation)
         }
         return run
+    }
+
+    /// Creates a cluster beside that of `withCluster`.
+    func createSecondCluster(_ name: String) async throws {
+        // The test clock's random numbers start over, and would repeat the first cluster's uid.
+        let taken = try uid
+        while clock.context.randomHex(8) <= taken {}
+        await expectSuccess("create", "cluster", name, "--assets", "/mirror", "--yes")
     }
 
     /// Writes a file and returns its path.

@@ -1,4 +1,5 @@
 import ClusterModel
+import Operations
 import StateStore
 
 /// Thrown, before anything else happens, by a command that needs a cluster's name and was given none.
@@ -11,20 +12,26 @@ enum DefaultCluster {
     /// The commands that only read, and so may guess the cluster.
     private static let readingVerbs: Set<String> = ["get", "validate", "plan", "rehearse", "report", "status", "logs"]
 
-    /// Returns the name in the variable, or for a command that only reads, that of the store's only cluster.
+    /// Returns the name in the variable, or for a command that only reads, that of the store's only cluster. Previews don't
+    /// count beside a cluster that was built.
     /// - Throws: `.usage` if neither applies, or `.notFound` for the status of an empty store.
     static func name(for path: CommandPath) async throws -> String {
         let environment = CommandEnvironment.current
         if let name = environment.variable(variable) { return name }
         var cause = "no cluster was specified"
+        var elsewhere: Advice?
         if readingVerbs.contains(path.words.first ?? "") {
-            let store = try StoreAccess(commandLine: path.rest).store()
+            let access = StoreAccess(commandLine: path.rest)
+            let store = try access.store()
             let names = try await store.clusters()
             if names.count == 1 { return names[0] }
+            let built = await withoutPreviews(names, in: store)
+            if built.count == 1 { return built[0] }
+            if built.isEmpty { elsewhere = await access.otherStores.advice(besides: store) }
             if names.isEmpty, path.words == ["status"] {
                 throw SlipwayError(
                     .notFound, doing: "choosing a cluster", cause: "\(store.location) has no clusters",
-                    hint: "choose another store with --state, or create a cluster: \(slipway: "create cluster NAME")")
+                    hint: elsewhere ?? "choose another store with --state, or create a cluster: \(slipway: "init")")
             }
             cause += ", and \(store.location) has " + (names.isEmpty ? "none" : "\(names.count) clusters: \(names.joined(separator: ", "))")
         }
@@ -32,7 +39,15 @@ enum DefaultCluster {
         let file = path.accepts("--file") ? ", give a spec file with -f," : ""
         throw SlipwayError(
             .usage, doing: "reading the command line", cause: cause,
-            hint: "add its name after '\(path.text)'\(file) or set $\(variable); to list the names: \(slipway: "get clusters")")
+            hint: elsewhere
+                ?? "add its name after '\(path.text)'\(file) or set $\(variable); to list the names: \(slipway: "get clusters")")
+    }
+
+    /// Leaves out the clusters that have only a spec. One whose state can't be read may have been built.
+    private static func withoutPreviews(_ names: [String], in store: any StateStore) async -> [String] {
+        var built: [String] = []
+        for name in names where (try? await store.readState(name))?.isOnlyPlanned != true { built.append(name) }
+        return built
     }
 }
 

@@ -1,11 +1,13 @@
 import ArgumentParser
 import ClusterModel
 import Foundation
+import Operations
 
 /// The options of the running command that select its store, key and spec.
 ///
 /// Code that gives advice names a bare `slipway update cluster NAME`, and `Console` and `Render` pass it through `complete`. Without these
-/// options, a pasted command would act on a cluster of the same name in the default store.
+/// options, a pasted command would act on a cluster of the same name in the default store. `FileWorkflow` rewrites the advice first if the
+/// cluster is applied from files.
 struct Invocation: Sendable {
     private static let storeOptions = ["--state", "--key-file", "--passphrase-file", "--kms-key"]
     /// The commands that plan towards the spec of `-f` without necessarily storing it.
@@ -15,6 +17,7 @@ struct Invocation: Sendable {
 
     private let words: [String]
     private let files: [String]
+    let origins = SpecOrigins()
 
     /// - Parameter arguments: A command line, which doesn't have to parse.
     init(_ arguments: [String] = []) {
@@ -30,6 +33,13 @@ struct Invocation: Sendable {
     /// The value of `--state`.
     var state: String? { words.value(of: "--state") }
 
+    /// The command's verb, with its noun if that is a part of a cluster.
+    var verb: String? {
+        let path = CommandPath(KopsSynonyms.translate(words)).words
+        guard let verb = path.first else { return nil }
+        return path.last.flatMap { ["pool", "machine"].contains($0) ? "\(verb)-\($0)" : nil } ?? verb
+    }
+
     /// Returns the command line for sudo, which would neither search the user's `PATH` nor keep their key, store and kubeconfig.
     func asRoot(environment: [String: String]) -> ShellCommand {
         // sudo logs the values of the variables that it is asked to keep.
@@ -41,8 +51,22 @@ struct Invocation: Sendable {
         return ShellCommand(["sudo"] + options + [program] + words)
     }
 
-    /// Adds the options to each Slipway command in the advice that accepts them and doesn't have them yet.
+    /// Returns the advice in the terms of the user's workflow, and with the options of the running command.
     func complete(_ advice: Advice) -> Advice {
+        let rewritten = workflow(for: advice)?.rewrite(advice, keepsPreparations: origins.given != nil)
+        return addingOptions(to: rewritten ?? advice)
+    }
+
+    /// Returns nil unless the advice is about a cluster that is applied from files.
+    private func workflow(for advice: Advice) -> FileWorkflow? {
+        guard let call = advice.commands.lazy.compactMap(ClusterCall.init).first else { return nil }
+        let stored = origins.origin(of: call.knownName)
+        guard let given = origins.given else { return stored.map(FileWorkflow.init) }
+        return stored != nil || words.first == "apply" ? FileWorkflow(typed: files, namesRelease: given.namesRelease) : nil
+    }
+
+    /// Adds the options to each Slipway command in the advice that accepts them and doesn't have them yet.
+    private func addingOptions(to advice: Advice) -> Advice {
         guard !files.isEmpty || Self.storeOptions.contains(where: { words.value(of: $0) != nil }) else { return advice }
         var followsEdit = false
         return advice.updatingCommands { command in

@@ -3,6 +3,7 @@ import ClusterModel
 import Foundation
 import Operations
 import SpecFormat
+import StateStore
 
 struct Get: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
@@ -44,13 +45,8 @@ struct GetClusters: AsyncParsableCommand {
     @OptionGroup(title: StoreOptions.title) var store: StoreOptions
 
     func run() async throws {
-        try await options.print("ClusterList", from: store, { Render.List(items: try await $0.clusters()) }) { list in
-            guard !list.items.isEmpty else {
-                if CommandEnvironment.current.variable("KOPS_STATE_STORE") != nil {
-                    Console.current.say("Slipway doesn't read $KOPS_STATE_STORE: its own store is in --state or $SLIPWAY_STATE")
-                }
-                return "no clusters\n"
-            }
+        try await options.print("ClusterList", from: store, { Render.List(items: try await clusters(from: $0)) }) { list in
+            guard !list.items.isEmpty else { return "no clusters\n" }
             var table = Table("NAME", "CLOUD", "VERSION", "CONTROL PLANE", "WORKERS", "PHASE", "API")
             for cluster in list.items { table.rows.append(GetCluster.row(cluster)) }
             let problems = list.items.compactMap { cluster in
@@ -61,6 +57,19 @@ struct GetClusters: AsyncParsableCommand {
             }
             return table.withKeepers(of: list.items).text + problems.map { "\n\($0)\n" }.joined()
         }
+    }
+
+    /// Returns the clusters, and says where else to look if none of them was built.
+    private func clusters(from inspect: Inspect) async throws -> [Inspect.ClusterSummary] {
+        let clusters = try await inspect.clusters()
+        let console = Console.current
+        if clusters.isEmpty, CommandEnvironment.current.variable("KOPS_STATE_STORE") != nil {
+            console.say("Slipway doesn't read $KOPS_STATE_STORE: its own store is in --state or $SLIPWAY_STATE")
+        }
+        guard clusters.allSatisfy({ $0.phase == "planned" }) else { return clusters }
+        let own = try store.store()
+        if let advice = await store.access.otherStores.advice(besides: own) { console.say("this is the store \(own.location); \(advice)") }
+        return clusters
     }
 }
 
@@ -128,7 +137,10 @@ struct GetSpec: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "spec", abstract: "Print a cluster's stored spec, including defaults.",
         usage: "slipway get spec <name> [-o <output>] [options]",
-        discussion: "The output, in YAML or JSON, can be passed to other commands with -f.")
+        discussion: """
+            The YAML is a spec file that you can keep and apply. It leaves out what other commands record, such as loaded images and \
+            logins, so that applying it keeps them as they are. The JSON has these fields too.
+            """)
     @Argument(help: "The cluster's name.", completion: NameCompletion.clusters) var name: String
     @Option(name: .shortAndLong, help: "yaml or json.") var output: OutputFormat = .yaml
     @OptionGroup(title: StoreOptions.title) var store: StoreOptions
@@ -136,7 +148,9 @@ struct GetSpec: AsyncParsableCommand {
     func run() async throws {
         let console = Console.current
         let cluster = try await CommandContext.with(store) { try await Inspect($0).spec(name) }
-        console.print(output == .json ? try Render.json(cluster) : SpecEncoder.yaml(cluster))
+        guard output != .json else { return console.print(try Render.json(cluster)) }
+        let images = (cluster.spec.images ?? []).map { "  # The cluster keeps the loaded image \($0.name)\n" }
+        console.print(SpecEncoder.yaml(cluster.withoutRecords) + images.joined())
     }
 }
 

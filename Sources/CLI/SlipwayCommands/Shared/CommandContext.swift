@@ -50,6 +50,9 @@ enum CommandContext {
             lockTimeout: (run?.lockTimeout ?? lockTimeout).duration,
             parallelism: run?.parallelism)
         context.recovery = try options.recovery(mayStart: run?.yes ?? false)
+        context.verb = console.invocation.verb
+        context.origins = console.invocation.origins
+        context.otherStores = options.access.otherStores
         context.digests = commandEnvironment.digests
         context.announce = { live?.begin($0) }
         if interactive { context.approve = { await Self.ask($0, commandEnvironment) } }
@@ -63,6 +66,8 @@ enum CommandContext {
             await opened.close()
             return result
         } catch {
+            var error = error
+            if let known = error as? SlipwayError { error = await context.namingRightStore(in: known) }
             await opened.close()
             throw error
         }

@@ -2,6 +2,7 @@ import Bootstrap
 import ClusterModel
 import Foundation
 import Operations
+import StateStore
 
 /// All of a command's dependencies on its process and the outside, so that tests can run any command line in isolation.
 struct CommandEnvironment: Sendable {
@@ -27,6 +28,8 @@ struct CommandEnvironment: Sendable {
     var digests = NodeDigests()
     /// How long a waiting command stays silent when there is no terminal.
     var reminderInterval = Duration.seconds(60)
+    /// The store of a command that names none.
+    var defaultStore = StateLocation.standard
     /// The Git commit that the program was built from, if the build knew it.
     var commit: String?
 

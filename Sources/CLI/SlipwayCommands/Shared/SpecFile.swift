@@ -4,6 +4,7 @@ import Foundation
 import HostFiles
 import HostsCloud
 import KopsImport
+import Operations
 import SpecFormat
 
 /// Reads a spec from files, or from standard input for `-`.
@@ -29,9 +30,16 @@ enum SpecFile {
             throw SlipwayError(
                 .usage, doing: "reading the command line", cause: "standard input can be read only once", hint: "give -f - once")
         }
-        return try check(
-            await decode(paths.enumerated().map { try layer($1, folder: nil, isOverlay: $0 > 0) }, name: name), console: console)
+        let layers = try paths.enumerated().map { try layer($1, folder: nil, isOverlay: $0 > 0) }
+        let cluster = try check(await decode(layers, name: name), console: console)
+        console.invocation.origins.given = SpecOrigin(
+            paths: paths.contains(where: isStream) ? [] : paths.map(UserFile.absolute), contents: layers.map(\.input.bytes),
+            namesRelease: cluster.spec.kubernetesVersion != nil)
+        return cluster
     }
+
+    /// Returns whether the path is standard input or a shell's `<(...)`, which can be read only once.
+    static func isStream(_ path: String) -> Bool { path == "-" || UserFile.descriptor(path) != nil }
 
     private static func layer(_ path: String, folder: String?, isOverlay: Bool = false) throws -> Layer {
         let bytes: [UInt8]
@@ -45,13 +53,13 @@ enum SpecFile {
                 .notFound, doing: "reading the spec \(path)", cause: problem.readMessage,
                 hint: "specify a file with -f, or - for standard input")
         }
-        // Standard input and a shell's <(...) have no folder.
-        let isStream = path == "-" || UserFile.descriptor(path) != nil
+        let isStream = isStream(path)
         guard !isOverlay || !isStream || !bytes.isEmpty else {
             throw SlipwayError(
                 .invalidSpec, doing: "reading the spec \(path)", cause: "it is empty",
                 hint: "check that the command that prints it succeeds")
         }
+        // A stream has no folder.
         let beside =
             isStream ? FileManager.default.currentDirectoryPath : (UserFile.absolute(path) as NSString).deletingLastPathComponent
         let file = path == "-" ? "standard input" : path

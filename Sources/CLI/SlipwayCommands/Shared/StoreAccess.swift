@@ -43,6 +43,13 @@ struct StoreAccess: ParsableArguments {
         return try UserPaths.current.store(location).open(key: key, environment: CommandEnvironment.current.environment)
     }
 
+    /// The user's other stores on this computer.
+    var otherStores: OtherStores {
+        let paths = UserPaths.current
+        let index = ClusterIndex(folder: paths.clusterIndex) { try store(at: $0) }
+        return OtherStores(index: index, isStoreChosen: paths.chosenStore(state) != nil)
+    }
+
     /// Returns arguments that select the same store and key regardless of working directory and environment. They contain no secrets.
     func portableArguments() throws -> [String] {
         let (places, commandEnvironment) = (UserPaths.current, CommandEnvironment.current)

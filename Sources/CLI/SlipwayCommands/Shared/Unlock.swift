@@ -27,8 +27,7 @@ struct Unlock: AsyncParsableCommand {
 
     func run() async throws {
         let console = Console.current
-        let store = try store.store()
-        let broken = try await store.breakLock(name, id: id)
+        let broken = try await CommandContext.with(store) { try await BreakLock($0)(name, id: id) }
         guard let time = broken.mayActFor else {
             console.say("removed the stale record of lock \(id) on cluster \(name); its process had already exited")
             return

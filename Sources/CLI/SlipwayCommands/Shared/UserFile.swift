@@ -77,3 +77,14 @@ enum UserFile {
         poll(&wanted, 1, -1)
     }
 }
+
+extension UserFile {
+    static func isRegular(_ path: String) -> Bool { FileSystem().status(path, followsLinks: true)?.kind == .file }
+
+    /// Returns an absolute path relative to the working directory, if it is inside it.
+    static func shortened(_ path: String) -> String {
+        let folder = FileManager.default.currentDirectoryPath + "/"
+        let relative = String(path.dropFirst(folder.count))
+        return path.hasPrefix(folder) && !relative.hasPrefix("-") ? relative : path
+    }
+}

@@ -6,16 +6,25 @@ import StateStore
 /// is specified.
 struct UserPaths: Sendable {
     let environment: [String: String]
+    var defaultStore = StateLocation.standard
 
     /// The paths for the command running in this task.
-    static var current: UserPaths { UserPaths(environment: CommandEnvironment.current.environment) }
+    static var current: UserPaths {
+        UserPaths(environment: CommandEnvironment.current.environment, defaultStore: CommandEnvironment.current.defaultStore)
+    }
 
     var home: String { variable("HOME") ?? NSHomeDirectory() }
 
     /// Returns the state store from the command line, `$SLIPWAY_STATE`, or `./state`, in that order.
     func store(_ named: String?) throws -> StateLocation {
-        try StateLocation(expanded(named ?? variable("SLIPWAY_STATE") ?? StateLocation.standard))
+        try StateLocation(expanded(chosenStore(named) ?? defaultStore))
     }
+
+    /// Returns the store that the command line or `$SLIPWAY_STATE` names, if any.
+    func chosenStore(_ named: String?) -> String? { named ?? variable("SLIPWAY_STATE") }
+
+    /// The folder of the `ClusterIndex`. It is in the home folder even for root, because it lists one user's stores.
+    var clusterIndex: String { "\(home)/.cache/slipway/clusters" }
 
     /// Returns the key file from the command line, `$SLIPWAY_KEY_FILE`, or the home folder, in that order.
     func key(_ named: String?) throws -> KeyFile {

@@ -126,15 +126,17 @@ struct StatusText {
         if status.pending.isEmpty, status.planningError == nil { return [title + (status.health == .unknown ? ": unknown" : ": none")] }
         var lines = [title + ":"]
         if let error = status.planningError { lines += paragraph("no update can be planned: \(error)", indent: 2) }
+        var lastPreview: String?
         for command in [Plan.Intent.update.rawValue, Plan.Intent.roll.rawValue] {
             let changes = status.pending.filter { $0.command == command }.map(\.summary)
             guard !changes.isEmpty else { continue }
             let hidden = changes.count - listLimit * 2
             let shown = changes.prefix(listLimit * 2) + (hidden > 0 ? ["and \(hidden) more"] : [])
-            lines +=
-                shown.flatMap { paragraph($0, indent: 2) } + [
-                    invocation.complete("    preview: \(slipway: "\(command) cluster \(name)")").text
-                ]
+            let preview = invocation.complete("    preview: \(slipway: "\(command) cluster \(name)")").text
+            // One command applies both kinds of changes from a file.
+            if preview == lastPreview { lines.removeLast() }
+            lines += shown.flatMap { paragraph($0, indent: 2) } + [preview]
+            lastPreview = preview
         }
         return lines
     }

@@ -30,6 +30,7 @@ struct Apply: AsyncParsableCommand {
     var file: [String] = []
     @Flag(help: "Let the spec open the API or SSH to everyone.") var openToWorld = false
     @OptionGroup var roll: Reconciliation.RollOptions
+    @OptionGroup var resets: AddonResets
     @OptionGroup var drain: DrainLimits
     @OptionGroup var check: CheckOption
     @OptionGroup var run: RunOptions
@@ -39,15 +40,16 @@ struct Apply: AsyncParsableCommand {
         guard file.isEmpty != (plan == nil) else {
             throw ValidationError("Specify either a spec with -f, or a saved plan. Both include the cluster's name.")
         }
-        guard plan == nil || (roll.areDefaults && drain.words.isEmpty) else {
-            throw ValidationError("Options for rolls and drains need -f. A saved plan has those that it was created with.")
+        guard plan == nil || (roll.areDefaults && drain.words.isEmpty && resets.names.isEmpty) else {
+            throw ValidationError("Options for rolls, drains and add-ons need -f. A saved plan has those that it was created with.")
         }
     }
 
     func run() async throws {
         if let plan { return try await apply(savedIn: plan) }
         let reconcile = Reconciliation(
-            creates: true, opensToWorld: openToWorld, roll: roll, drain: drain, check: check, run: run, store: store)
+            creates: true, opensToWorld: openToWorld, roll: roll, drain: resets.adding(to: drain.overrides), check: check, run: run,
+            store: store)
         try await reconcile(name: nil, files: file)
     }
 

@@ -72,8 +72,9 @@ struct PlanClusterCommand: AsyncParsableCommand {
         let source = file.flatMap { ["-f", $0] } + resets.words
         let verb = reconcile ? "reconcile" : "update"
         let options: [String] = source + (breakClients ? ["--break-clients"] : []) + drain.words
-        let next: Advice =
-            if let out { "\(slipway: "apply \(out) --yes")" } else { "\(slipway: "\(verb) cluster \(name) \(words: options) --yes")" }
+        // Any other command could do more than this plan shows.
+        let applying: ShellCommand = if let out { "apply \(out) --yes" } else { "\(verb) cluster \(name) \(words: options) --yes" }
+        let next: Advice = "\(slipway: applying, isLiteral: true)"
         try await CommandContext.with(store, lockTimeout: lockTimeout) { context in
             if create, let spec,
                 try await CreateCluster(context).ifNeeded(spec, opensToWorld: openToWorld, yes: false, preview: { _ in }) != nil

@@ -10,8 +10,12 @@ public struct Advice: Sendable {
         public var words: [String]
         /// Whether it prepares for the change in the user's spec file, and would be refused too if it included that change.
         public var isPreparation = false
-        /// The words before an optional command, such as "; see: ". `omitting` drops them with it. Nil for a required command.
+        /// The words that belong to the command, such as "; see: ". They are dropped with it. Nil for a required command.
         var lead: String?
+        /// The field of the spec that the command is meant to change, if its arguments don't say.
+        @Transient public var field: String?
+        /// True if `apply -f` can't stand in for the command, even for a cluster that is applied from a file.
+        @Transient public var isLiteral: Bool?
 
         var text: String { "\(lead ?? "")\(ShellCommand(words))" }
 
@@ -106,8 +110,14 @@ extension Advice: ExpressibleByStringInterpolation, StringInterpolationProtocol 
 
     public mutating func appendInterpolation(command: ShellCommand) { parts.append(.command(Command(words: command.words))) }
 
-    public mutating func appendInterpolation(slipway arguments: ShellCommand, after lead: String? = nil, isPreparation: Bool = false) {
-        parts.append(.command(Command(words: ["slipway"] + arguments.words, isPreparation: isPreparation, lead: lead)))
+    public mutating func appendInterpolation(
+        slipway arguments: ShellCommand, after lead: String? = nil, changing field: String? = nil, isPreparation: Bool = false,
+        isLiteral: Bool = false
+    ) {
+        var command = Command(words: ["slipway"] + arguments.words, isPreparation: isPreparation, lead: lead)
+        command.field = field
+        command.isLiteral = isLiteral
+        parts.append(.command(command))
     }
 }
 

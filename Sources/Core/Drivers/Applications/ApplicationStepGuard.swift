@@ -91,7 +91,7 @@ private struct ApplicationStepGuard: StepGuard {
             .refused, doing: "checking that kubelet can restart",
             cause: "kubelet would reject \(rejection.pods.map(\.title).joined(separator: ", ")), because \(rejection.reason)",
             hint:
-                "move the pods, or correct the spec with \(slipway: "edit cluster \(state.name)"); to allow the downtime: \(consent: .skipPodWait)"
+                "move the pods, or \(state.adviceToCorrectSpec); to allow the downtime: \(consent: .skipPodWait)"
         )
     }
 }

@@ -76,7 +76,7 @@ extension MachineDriver {
     }
 
     private static func correction(_ state: ClusterState) -> Advice {
-        "correct the spec with \(slipway: "edit cluster \(state.name)"), then run: \(slipway: "update cluster \(state.name) --yes")"
+        "\(state.adviceToCorrectSpec), then run: \(slipway: "update cluster \(state.name) --yes")"
     }
 
     /// Delivers the machine's previous settings again after new ones have failed. Everything else stays as the spec has it, so this can't

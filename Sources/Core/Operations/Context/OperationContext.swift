@@ -29,6 +29,12 @@ public struct OperationContext: Sendable {
     public var sentBackups: @Sendable (S3Folder, _ environment: [String: String]) throws -> any FileStorage = { folder, environment in
         try S3StateStore(bucket: folder.bucket, prefix: folder.prefix, environment: environment).backups
     }
+    /// The verb that the user typed, which names the command's runs and its lock.
+    public var verb: String?
+    /// Nil if nobody needs to know where specs come from.
+    public var origins: SpecOrigins?
+    /// Nil if the command shouldn't look beyond its own store.
+    public var otherStores: OtherStores?
     /// The backup that a restore uses.
     var backup = RestoredBackup()
     /// A cache, so that each digest is computed once however many plans are created.
@@ -50,16 +56,59 @@ public struct OperationContext: Sendable {
         self.parallelism = parallelism
     }
 
+    /// Returns the name of a command's runs. One verb can run several kinds of commands, and users know only the verb.
+    func name(of command: CommandKind) -> String {
+        guard let verb, !command.name.hasPrefix(verb) else { return command.name }
+        return verb
+    }
+
     /// Runs `body` while holding the cluster's lock.
     func locked<Result: Sendable>(
-        _ cluster: String, _ operation: String, whileMoving: Bool = false, _ body: (any StateSession) async throws -> Result
+        _ cluster: String, for command: CommandKind, _ body: (any StateSession) async throws -> Result
     ) async throws -> Result {
-        let owner = LockInfo.current(operation: "\(operation) cluster \(cluster)", version: SlipwayVersion.text, context: run)
+        let name = name(of: command)
+        return try await locked(cluster, name, kind: name == command.name ? nil : command.name, body)
+    }
+
+    /// Runs `body` while holding the cluster's lock.
+    /// - Parameter kind: the `CommandKind.name` for the logs of the runs, if the operation has another name.
+    func locked<Result: Sendable>(
+        _ cluster: String, _ operation: String, kind: String? = nil, whileMoving: Bool = false,
+        _ body: (any StateSession) async throws -> Result
+    ) async throws -> Result {
+        var owner = LockInfo.current(operation: "\(operation) cluster \(cluster)", version: SlipwayVersion.text, context: run)
+        owner.kind = kind
         let session = try await lock(cluster, as: owner)
         return try await session.releasing { () async throws -> Result in
-            if !whileMoving, let destination = await session.state?.movingTo { throw Self.isMoving(cluster, to: destination) }
-            return try await body(session)
+            let state = await session.state
+            if !whileMoving, let destination = state?.movingTo { throw Self.isMoving(cluster, to: destination) }
+            if let state { try await didRead(state) }
+            do {
+                let result = try await body(session)
+                await warnIfFilesUndoChange(from: state?.desired, in: session)
+                return result
+            } catch {
+                await warnIfFilesUndoChange(from: state?.desired, in: session)
+                throw error
+            }
         }
+    }
+
+    /// Returns the cluster's state, for a command that also works without one.
+    package func stateIfStored(of name: String) async throws -> ClusterState? {
+        guard let state = try await store.readState(name) else { return nil }
+        try await didRead(state)
+        return state
+    }
+
+    /// Every command passes its cluster's state through here before it uses it.
+    private func didRead(_ state: ClusterState) async throws {
+        if state.isOnlyPlanned {
+            try await checkHidesNoCluster(state)
+        } else if state.movingTo == nil {
+            otherStores?.index.add(state.identity, in: store.location)
+        }
+        await readOrigin(of: state)
     }
 
     /// Runs `body` on the cluster's current state, without its lock. The session refuses every write.
@@ -111,27 +160,10 @@ public struct OperationContext: Sendable {
     func recoveredState(of name: String, spec: Cluster? = nil) async throws -> ClusterState {
         if let recovery { try await RecoverCluster(self, recovery)(name, spec: spec) }
         guard let state = try await store.readState(name) else {
-            let known = try await store.clusters()
-            try await refusePoolName(name, among: known)
-            throw SlipwayError(
-                .notFound, at: Address(.cluster, name), doing: "reading the state", cause: "\(store.location) has no such cluster",
-                hint: (known.isEmpty ? "the store has none at all (is --state right?)" : "the store has: \(known.joined(separator: ", "))")
-                    + (spec == nil ? "" : "; to create it: \(slipway: "create cluster -f FILE"), or add --create to plan or update")
-                    + "; if its state was lost: \(slipway: "update cluster \(name) --recover")")
+            throw try await MissingCluster(name: name, context: self).error(hasSpec: spec != nil)
         }
+        try await didRead(state)
         return state
-    }
-
-    /// Throws `.notFound` if one of the clusters has a pool of this name. kops names a pool where Slipway names the cluster.
-    private func refusePoolName(_ name: String, among clusters: [String]) async throws {
-        for cluster in clusters {
-            guard let state = try? await store.readState(cluster), state.desired.spec.pools.contains(where: { $0.name == name }) else {
-                continue
-            }
-            throw SlipwayError(
-                .notFound, at: Address(.cluster, name), doing: "reading the state",
-                cause: "\(name) is not a cluster, but a pool of cluster \(cluster)", hint: "\(slipway: "get pools \(cluster)")")
-        }
     }
 
     /// Returns the cluster's secrets, or nil if they haven't been created yet.

@@ -34,7 +34,7 @@ extension Verification {
             let names = planned.plan.targets(of: .deleteNode).sorted()
             open.context.say("deleting nodes whose machines are gone: \(names.joined(separator: ", "))")
             let reviewed = try ReviewedPlan(cleanup: planned, permissions: [], baseline: baseline)
-            _ = try await open.run(reviewed, operation: "\(command.name)-stale-nodes")
+            _ = try await open.run(reviewed, operation: "\(open.context.name(of: command))-stale-nodes")
         }
         try await open.note(.nodesUnchecked(false))
     }

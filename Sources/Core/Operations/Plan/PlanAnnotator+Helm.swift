@@ -10,7 +10,7 @@ extension PlanAnnotator {
         if let failure = seen.cluster.helmFailure, desired.spec.helmReleases ?? state.desired.spec.helmReleases != nil {
             throw SlipwayError(
                 .failed, at: Address(.cluster, state.name), doing: "listing the Helm releases", cause: failure,
-                hint: "to work only on the machines: \(slipway: "rolling-update cluster \(state.name)")")
+                hint: "to work only on the machines: \(slipway: "rolling-update cluster \(state.name)", isLiteral: true)")
         }
         let all = HelmStatus.all(in: desired.spec, releases: seen.cluster.helmReleases, apiHost: state.network?.apiAddress)
         // A repair of the control plane must work without Helm, so an unreadable release counts only if its entry has changed.

@@ -17,6 +17,7 @@ extension ClusterSession {
     /// first, because a rerun after a kill finds the cluster only by its state.
     func forget() async throws {
         try await KeeperFiles(session.cluster, in: context.store).removeAll()
+        if let state = await session.state { context.otherStores?.index.remove(state.identity) }
         try await session.remove()
     }
 
@@ -27,6 +28,8 @@ extension ClusterSession {
         let journal: any RunJournal =
             if let journal { journal } else { SessionJournal(session: session, initial: try await session.known()) }
         context.announce(plan)
+        // A first run that is killed must leave a cluster that other folders can find.
+        if plan.intent != .delete { context.otherStores?.index.add(plan.cluster, in: context.store.location) }
         // From here on, machine addresses come from the state, because starting a machine in this run may change them again.
         if let seen = reviewed.seen?.cloud {
             for change in await journal.state().drift(in: seen) { try await journal.record(change) }

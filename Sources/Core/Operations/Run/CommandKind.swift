@@ -30,7 +30,7 @@ enum CommandKind: Equatable {
     case cleanHost
     case keeper(KeeperRepair.Kind)
 
-    /// The name used for the lock's holder and the run's log.
+    /// The name of the kind in a run's log, and of the run itself unless the user typed another verb.
     var name: String {
         switch self {
         case .create: "create"

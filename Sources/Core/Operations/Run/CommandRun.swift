@@ -26,6 +26,7 @@ struct CommandRun {
     private var session: any StateSession { open.session }
     private var desired: Cluster { planner.desired }
     private var kind: CommandKind { run.command }
+    private var runName: String { open.context.name(of: kind) }
     private var verification: Verification { Verification(open: open, command: kind, desired: desired, drain: run.drain) }
 
     init(_ command: CommandPlan, of run: PlanRun, planner: StagePlanner, bounds: RunBounds, amended: Cluster?) {
@@ -98,6 +99,7 @@ struct CommandRun {
         if let digest = kind.planDigest { try await session.record(.planBegun(digest)) }
         try await open.saveSecretFiles(of: desired)
         if try await session.known().desired != desired { try await session.record(.desired(desired)) }
+        try await open.context.recordOrigin(in: session, isFromSavedPlan: run.savedPlan.map { $0.desired != $0.stored } ?? false)
         // This comes last, so that a run that is killed before its spec is stored can start over.
         if let digest = kind.planDigest { try await open.note(.planStarted(digest: digest)) }
     }
@@ -159,7 +161,7 @@ struct CommandRun {
         reviewed.leaving = stages.skippable(in: planned)
         reviewed.failedStarts = stages.failed.intersection(started)
         do {
-            return try await open.run(reviewed, operation: kind.name)
+            return try await open.run(reviewed, operation: runName)
         } catch let failure as RunFailure {
             await cleanUp(after: failure, of: reviewed, planned: planned)
             throw await failure.addingLostQuorum(in: open, plannedWith: planned.seen)
@@ -171,7 +173,7 @@ struct CommandRun {
 
     private func cleanUp(after failure: RunFailure, of reviewed: ReviewedPlan, planned: Planned) async {
         let plan = planned.plan
-        let cleanup = FailureCleanup(open: open, failed: reviewed, report: failure.report, operation: kind.name, initial: planner.initial)
+        let cleanup = FailureCleanup(open: open, failed: reviewed, report: failure.report, operation: runName, initial: planner.initial)
         await cleanup.run(removesMachines: run.acceptedRisks.contains(.removeFailedMachines))
         // A rerun sets them aside again. If the API is down, `validate` reports them until a later command ends.
         let apiStep = Step.id(Address(.cluster, desired.name), .waitForAPI)

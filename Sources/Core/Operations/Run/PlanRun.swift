@@ -47,7 +47,7 @@ extension OperationContext {
         _ run: PlanRun, on name: String, spec: Cluster? = nil, yes: Bool, preview: (Plan) -> Void
     ) async throws -> [OperationResult] {
         _ = try await recoveredState(of: name, spec: spec)
-        return try await locked(name, run.command.name) { try await execute(run, in: $0, yes: yes, preview: preview) }
+        return try await locked(name, for: run.command) { try await execute(run, in: $0, yes: yes, preview: preview) }
     }
 
     /// Plans, reviews and shows the run on a locked cluster, and with `yes` applies it.

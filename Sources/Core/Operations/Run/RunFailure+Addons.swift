@@ -18,12 +18,13 @@ extension RunFailure {
         let addons = missing.filter { $0 != AddonSpec.dns && spec.lists(addon: $0) }
         let manifests = (spec.manifests ?? []).map(\.name).filter(missing.contains)
         let names = addons + manifests
-        let commands: [Advice] = Self.edits(dropping: addons, manifests, from: spec).map {
-            "\(slipway: "set cluster \(cluster.name) \(words: $0)")"
+        let commands: [Advice] = Self.edits(dropping: addons, manifests, from: spec).enumerated().map { index, edit in
+            let lead = index == 0 ? "edit your spec file if you have one, or run: " : nil
+            return "\(slipway: "set cluster \(cluster.name) \(words: edit)", after: lead)"
         }
         let advice: Advice =
             (lacksDNS ? "" : "the rest of the cluster is ready to use; ")
-            + "to continue without \(names.joined(separator: " and ")), edit your spec file if you have one, or run: "
+            + "to continue without \(names.joined(separator: " and ")), "
             + (commands + ["\(slipway: "update cluster \(cluster.name) --yes")"]).joined(separator: "; then: ")
         var failure = self
         for (index, error) in report.errors.enumerated() where names.contains(error.address?.name ?? "") {

@@ -58,7 +58,7 @@ struct Admission {
     /// Without this check, a copy from before a delete would rebuild its cluster beside the one that has the name now.
     private func refuseIfRecreated(of state: ClusterState, seen: CloudObservation, in cloud: any Cloud) async throws {
         guard !state.deleting, state.hasUnseenMachines(in: seen),
-            let other = try await LostCluster(name: state.name, store: context.store).find(in: cloud, doing: Self.doing),
+            let other = try await LostCluster(name: state.name, store: context.store).find(in: cloud),
             other.identity.uid != state.uid
         else { return }
         throw SlipwayError(

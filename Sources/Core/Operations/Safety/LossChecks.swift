@@ -63,7 +63,7 @@ struct LossChecks {
             switch first.cause {
             case .taint: "give the pods a toleration without tolerationSeconds, or add a pool that can take them"
             case .label: "keep the label, or change the pods' node selector first"
-            case .limit: "move the pods, or correct the spec with \(slipway: "edit cluster \(state.name)")"
+            case .limit: "move the pods, or \(state.adviceToCorrectSpec)"
             case .noOtherNode: "uncordon or repair another node"
             case .nowhereToGo, .singleReplica, .noRoom, .preempted, .blocked:
                 "add a node that can take the pods, or scale the application to zero"

@@ -36,16 +36,30 @@ extension Cluster {
         }
         // A hand-written spec doesn't list loaded images.
         cluster.spec.images = spec.images ?? stored.spec.images
-        // It doesn't list registry logins either.
+        // It doesn't list registry logins either. The mark of a removed one stays too, or the file would count as a change.
         for registry in stored.spec.registries ?? [] {
-            guard let login = registry.login, login != RegistrySpec.noLogin else { continue }
+            guard let login = registry.login else { continue }
             cluster.spec.login(to: registry.name) { $0 ?? login }
         }
         // An access key is only ever sent to the server that it was stored for.
         if spec.backups?.login == nil, spec.backups?.endpoint == stored.spec.backups?.endpoint {
-            cluster.spec.backups?.login = stored.spec.backups?.storedLogin
+            cluster.spec.backups?.login = stored.spec.backups?.login
         }
         cluster.spec.keepSecretFiles(of: stored.spec)
+        return cluster
+    }
+}
+
+extension Cluster {
+    /// The spec without what commands have recorded in it: loaded images, logins and the versions of stored content. `merged` takes them
+    /// from the stored spec, so a file without them stays valid whatever those commands do later.
+    public var withoutRecords: Cluster {
+        var cluster = self
+        cluster.spec.images = nil
+        cluster.spec.assets.mirrorVersions = nil
+        cluster.spec.backups?.login = nil
+        for registry in spec.registries ?? [] { cluster.spec.login(to: registry.name) { _ in nil } }
+        cluster.spec.changeSecretFiles { _, file in file.secretVersion = nil }
         return cluster
     }
 }

@@ -28,6 +28,8 @@ struct ClusterNotes: Codable, Equatable, Sendable {
     var planProgress: PlanProgress?
     /// The most recent saved plans that have begun, oldest first.
     var startedPlans: [StartedPlan]?
+    /// The files that `apply -f` was last given.
+    var origin: SpecOrigin?
     /// The store that the cluster was moved here from, and when. A cloud may show the previous tags for a while.
     var movedFrom: String?
     var movedAt: Date?

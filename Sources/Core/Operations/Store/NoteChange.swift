@@ -11,6 +11,7 @@ enum NoteChange: Sendable {
     case specAmended(Cluster?)
     case specDelivered(serial: Int)
     case specFinished
+    case specOrigin(SpecOrigin)
     case poolDeleted(String)
     case stateRebuilt(appliedSerial: Int, knowsAppliedSpec: Bool)
     case upgradeTarget(KubernetesVersion?)
@@ -38,6 +39,7 @@ extension ClusterNotes {
         case .specAmended(let applied): appliedSpec = applied
         case .specDelivered(let serial): appliedSerial = serial
         case .specFinished: (appliedSpec, isSpecUnfinished, unfinishedPlanSpec) = (nil, nil, nil)
+        case .specOrigin(let files): origin = files
         case .poolDeleted(let pool): appliedSpec?.spec.pools.removeAll { $0.name == pool }
         case .stateRebuilt(let serial, let knowsAppliedSpec):
             appliedSerial = serial

@@ -218,13 +218,17 @@ public struct HealthWarnings: Sendable {
     }
 
     private var zones: Warning? {
+        // All zones of the local cloud fail with their computer, so more of them wouldn't help.
+        guard !desired.spec.cloud.provider.traits.sharesHost else { return nil }
         let zones = Set(state.machines.controlPlane.map(\.zone))
         guard zones.count == 1, let zone = zones.first else { return nil }
         // Hosts without zones may be anywhere.
         if let hosts = desired.spec.controlPlane.hosts, hosts.count > 1, hosts.allSatisfy({ $0.zone == nil }) { return nil }
+        let field = desired.spec.controlPlane.hosts == nil ? "controlPlane.zones" : "controlPlane.hosts"
         return warning(
             .singleZone, "the whole control plane is in zone \(zone), so the API won't survive its loss",
-            "for production, give the control plane three machines in three zones: \(slipway: "edit cluster \(state.name)")")
+            "for production, give the control plane three machines in three zones: "
+                + "\(slipway: "edit cluster \(state.name)", changing: field)")
     }
 
     private var release: Warning? {
@@ -235,7 +239,7 @@ public struct HealthWarnings: Sendable {
         return warning(
             .release, "Kubernetes \(release.title) has had no fixes since \(release.supportedUntil)",
             canUpgrade
-                ? "preview the upgrade: \(slipway: "upgrade cluster \(state.name)")"
+                ? "preview the upgrade: \(slipway: "upgrade cluster \(state.name)", changing: "kubernetesVersion")"
                 : "create a cluster with a newer one: \(slipway: "get versions")")
     }
 

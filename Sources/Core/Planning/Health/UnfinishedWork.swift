@@ -48,7 +48,7 @@ public struct UnfinishedWork: Sendable {
     }
 
     /// Returns the command that finishes an interrupted replacement of machines, or nil if there is none or its options are unknown.
-    /// - Parameter unfinished: The verb of the last run, if it was killed or interrupted.
+    /// - Parameter unfinished: The kind of the last run, if it was killed or interrupted.
     public func commandFinishingRoll(after unfinished: String?) -> Advice? {
         if isRotating, state.rolling != nil { return command("rotate") }
         switch unfinished {

@@ -151,13 +151,13 @@ extension ValidationReport {
         return report
     }
 
-    /// Returns the report with a warning that the last command didn't finish, unless another warning already says so. After
-    /// `apply`, each remedy starts with resuming the plan.
+    /// Returns the report with a warning that the last command didn't finish, unless another warning already says so. After a
+    /// saved plan, each remedy starts with resuming it.
     /// - Parameter resume: The command line that finishes the work, if it is known.
-    public func after(unfinished command: String, resume: Advice? = nil) -> ValidationReport {
+    public func after(unfinished command: String, isSavedPlan: Bool = false, resume: Advice? = nil) -> ValidationReport {
         // The usual remedies, such as uncordoning a node or updating, would act outside the plan that was reviewed.
         let resuming: Advice = "resume the saved plan first: \(slipway: "apply FILE --yes"); if the problem remains, "
-        var report = command == "apply" ? replacingRemedies { resuming + $1.remedy } : self
+        var report = isSavedPlan ? replacingRemedies { resuming + $1.remedy } : self
         guard !warnings.contains(where: { $0.name == .unfinished }) else { return report }
         report.warnings.insert(
             Warning(

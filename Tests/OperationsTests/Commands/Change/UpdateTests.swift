@@ -17,7 +17,7 @@ import Testing
             other.metadata.name = "other"
             _ = try await harness.create(other, yes: false)
             let error = try await expectError(.notFound) { _ = try await harness.update() }
-            #expect(error.hint?.hasPrefix("the store has: other; if its state was lost: ") == true)
+            #expect(error.hint == "the store has: other")
         }
     }
 

@@ -65,7 +65,7 @@ import Testing
     @Test func warningsOnlyFailAStrictCheck() async throws {
         try await Harness.withCluster { harness in
             let report = try await ValidateCluster(harness.context)("demo")
-            #expect(report.isHealthy && report.warnings.map(\.name) == [.singleZone, .release])
+            #expect(report.isHealthy && report.warnings.map(\.name) == [.release])
             let strict = try await ValidateCluster(harness.context, isStrict: true)("demo")
             #expect(!strict.isHealthy && strict.conditions.filter { !$0.passed }.map(\.name) == [.warnings])
         }

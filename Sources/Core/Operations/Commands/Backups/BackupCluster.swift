@@ -78,7 +78,7 @@ public struct BackupSummary: Codable, Sendable, Equatable {
 extension Inspect {
     /// Returns the backups in the store, including those of deleted clusters, and on reachable machines. Oldest first.
     public func backups(_ name: String) async throws -> [BackupSummary] {
-        let state = try await context.store.readState(name)
+        let state = try await context.stateIfStored(of: name)
         let backupStore = BackupStore(name, in: context.store)
         var found: [String: BackupSummary] = [:]
         for record in try await backupStore.records(uid: nil) {
@@ -86,6 +86,7 @@ extension Inspect {
                 id: record.id, taken: BackupID.date(record.id), size: record.size, places: [record.sent ?? backupStore.files.location],
                 earlierCluster: state.map { $0.uid != record.cluster.uid } == true ? record.cluster.uid : nil)
         }
+        if state == nil, found.isEmpty { try await context.checkIsNotElsewhere(name) }
         if let state {
             func add(_ id: String, _ size: Int, _ places: [String]) {
                 var summary = found[id] ?? BackupSummary(id: id, taken: BackupID.date(id), size: size, places: [])

@@ -38,8 +38,11 @@ public struct CreateCluster: Sendable {
     private func create(_ wanted: Cluster, isResolved: Bool = false, yes: Bool, preview: @Sendable (Plan) -> Void) async throws
         -> OperationResult
     {
+        // Taking the lock would already create a store in the wrong folder.
+        let existing = try? await context.store.readState(wanted.name)
+        if existing?.isOnlyPlanned ?? true { try await context.checkCreatesNoTwin(named: wanted.name, planned: existing) }
         var filled = wanted
-        let result: OperationResult? = try await context.locked(wanted.name, "create") { session in
+        let result: OperationResult? = try await context.locked(wanted.name, for: .create(isNew: true)) { session in
             let (stored, previewed) = (await session.state?.desired, try await context.isOnlyPreviewed(await session.state))
             if !isResolved {
                 filled = try await RunContext.waiting { try await resolved(wanted, stored: previewed ? nil : stored, yes: yes) }
@@ -61,6 +64,7 @@ public struct CreateCluster: Sendable {
             try await refuseSecond(cluster, state: await session.state, yes: yes)
             if isNew { try await ImageStore(cluster.name, in: context.store).check(cluster) }
             try await store(cluster, in: session)
+            try await context.recordOrigin(in: session)
             let run = PlanRun(
                 command: .create(isNew: isNew), planner: { try await $0.plan(intent: .create) },
                 desired: { $0.desired.attaching(secretContents: cluster.spec.secretContents) })
@@ -80,18 +84,20 @@ public struct CreateCluster: Sendable {
         return true
     }
 
-    /// Refuses if this store has lost the state of a cluster with this name that still exists. A second one would take its place.
+    /// Refuses if the cloud has a cluster of this name that the user probably means, such as one whose state this store has lost.
     private func refuseSecond(_ cluster: Cluster, state: ClusterState?, yes: Bool) async throws {
         // Once resources exist, the cluster's uid identifies them.
         guard state.map({ $0.network == nil && $0.machines.isEmpty }) ?? true else { return }
+        let tagged: [ClusterFootprint]
         let found: ClusterFootprint?
         do {
-            let cloud = try context.infrastructure(cluster.spec.place).cloud
-            found = try await LostCluster(name: cluster.name, store: context.store).find(in: cloud, doing: "creating the cluster")
+            tagged = try await context.infrastructure(cluster.spec.place).cloud.clusters()
+            found = try await LostCluster(name: cluster.name, store: context.store).find(among: tagged)
         } catch let error where !yes && !(error is CancellationError) {
             // A preview may be run by a user with limited read permissions.
             return
         }
+        try await context.checkCreatesNoTwin(named: cluster.name, planned: state, tagged: tagged)
         guard let found, found.identity.uid != state?.identity.uid else { return }
         let isOurs = try await LostCluster.isSurelyOf(context.store, found)
         var hint: Advice = isOurs ? "" : "if it belongs to another user, choose another name; else "

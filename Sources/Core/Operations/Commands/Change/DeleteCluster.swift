@@ -52,6 +52,9 @@ public struct DeleteCluster: Sendable {
                     }
                     throw error
                 }
+                if let state, state.isOnlyPlanned {
+                    try await context.checkHidesNoCluster(state, tagged: (try? await cloud.clusters()) ?? [])
+                }
                 let seen = try await open.observeForDelete(identity, state: state, isNamedByUID: uid != nil)
                 if let state, !forgetsMachines { try await AccountCheck.check(state, seen: seen, by: cloud, forgetting: true) }
                 var plan = try Planner.delete(
@@ -102,6 +105,7 @@ public struct DeleteCluster: Sendable {
                 let report = try await open.run(reviewed, operation: CommandKind.delete.name, journal: journal)
                 // Remnants of a lost state must not become part of a new cluster with the same name.
                 if stored == nil { try await open.forget() }
+                context.otherStores?.index.remove(identity)
                 // This lists the bucket again, because the control plane could upload backups until it was deleted.
                 if deletingBackups { try await sent?.removeAll() }
                 // A cluster that is restored from a backup needs its images, and so does the stored one if it stays.

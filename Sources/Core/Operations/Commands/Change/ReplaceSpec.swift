@@ -35,6 +35,7 @@ public struct ReplaceSpec: Sendable {
             guard !differences.isEmpty else { return [] }
             try await session.note(.specPending, in: context.store)
             try await session.record(.desired(cluster))
+            try await context.recordOrigin(in: session)
             return differences
         }
     }

@@ -72,12 +72,12 @@ public struct Inspect: Sendable {
         let stop = CommandKind.stop.name
         let create = CommandKind.create(isNew: true).name
         guard cluster.phase == "created", let id = try? await context.store.runs(cluster.name).last,
-            id.hasSuffix("-\(stop)") || id.hasSuffix("-\(create)"),
+            [stop, create, "apply"].contains(where: { id.hasSuffix("-\($0)") }),
             let last = try? await context.summaries(ofRuns: [id], of: cluster.name).last
         else { return cluster }
         var marked = cluster
-        if last.command == stop, last.outcome == .succeeded { marked.isStopped = true }
-        if last.command == create, last.outcome != .succeeded { marked.isUnfinished = true }
+        if last.kind == stop, last.outcome == .succeeded { marked.isStopped = true }
+        if last.kind == create, last.outcome != .succeeded { marked.isUnfinished = true }
         return marked
     }
 
@@ -122,7 +122,7 @@ public struct Inspect: Sendable {
     /// - Throws: `.notFound` if the cluster never existed or was deleted.
     public func runs(_ name: String) async throws -> [RunSummary] {
         let runs = try await context.recentRuns(name, limit: .max)
-        guard runs.isEmpty, try await context.store.readState(name) == nil else { return runs }
+        guard runs.isEmpty, try await context.stateIfStored(of: name) == nil else { return runs }
         throw SlipwayError(
             .notFound, at: Address(.cluster, name), doing: "listing the runs", cause: "\(context.store.location) has no such cluster",
             hint: "a store in a folder keeps the logs of a deleted one in .deleted/\(name)-UID/runs")

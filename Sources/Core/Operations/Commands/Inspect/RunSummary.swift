@@ -14,8 +14,10 @@ public struct RunSummary: Codable, Sendable, Equatable {
     }
 
     public var id: String
-    /// The verb, such as `update` or `rolling-update`. The keeper's runs have `serve`.
+    /// The verb that was typed, such as `apply` or `rolling-update`. The keeper's runs have `serve`.
     public var command: String
+    /// The `CommandKind.name` of the command that the verb ran.
+    @Transient var kind: String?
     /// The user who started the run. Nil in logs from earlier releases, as is `host`.
     public var user: String?
     public var host: String?
@@ -72,6 +74,7 @@ extension RunSummary {
             id: id, command: RunID.command(of: id), user: excerpt.owner?.user, host: excerpt.owner?.host, start: start,
             duration: (max(0, elapsed ?? 0) * 1000).rounded() / 1000, outcome: outcome, stepsDone: excerpt.last?.done ?? 0,
             stepsTotal: excerpt.last?.total ?? 0)
+        kind = excerpt.owner?.commandKind ?? command
     }
 }
 
@@ -91,8 +94,8 @@ extension RunID {
     /// Returns the command in a run id, without the suffix of a cleanup or of an earlier release's phase.
     fileprivate static func command(of id: String) -> String {
         let operation = id.drop { $0 != "-" }.dropFirst()
-        let roll = CommandKind.roll(.all).name
-        return operation.hasPrefix(roll) ? roll : String(operation.prefix { $0 != "-" })
+        let hyphenated = [CommandKind.roll(.all).name, "create-pool", "delete-pool", "delete-machine"]
+        return hyphenated.first(where: operation.hasPrefix) ?? String(operation.prefix { $0 != "-" })
     }
 
     fileprivate static func time(of id: String) -> Date? {

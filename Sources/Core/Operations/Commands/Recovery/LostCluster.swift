@@ -14,14 +14,19 @@ struct LostCluster {
     /// Returns the cluster with this name that was created from this store.
     /// - Throws: `.notFound` if there is none; `.refused` if there is more than one.
     func footprint(in cloud: any Cloud, doing: String) async throws -> ClusterFootprint {
-        guard let found = try await find(in: cloud, doing: doing) else { throw try await unknown([cloud], doing: doing) }
+        guard let found = try await find(in: cloud) else { throw try await unknown([cloud], doing: doing) }
         return found
     }
 
     /// Returns the cluster with this name that was created from this store, or nil if there is none.
     /// - Throws: `.refused` when there is more than one.
-    func find(in cloud: any Cloud, doing: String) async throws -> ClusterFootprint? {
-        let named = try await cloud.clusters().filter { $0.identity.name == name && (uid == nil || $0.identity.uid == uid) }
+    func find(in cloud: any Cloud) async throws -> ClusterFootprint? {
+        try await find(among: cloud.clusters())
+    }
+
+    /// - Throws: `.refused` when there is more than one.
+    func find(among clusters: [ClusterFootprint]) async throws -> ClusterFootprint? {
+        let named = clusters.filter { $0.identity.name == name && (uid == nil || $0.identity.uid == uid) }
         if isRecovering, uid != nil { return named.first }
         var ours: [ClusterFootprint] = []
         for cluster in named where try await Self.isSurelyOf(store, cluster) { ours.append(cluster) }

@@ -93,6 +93,7 @@ public struct MoveState: Sendable {
         try await context.store.backups.remove(backups)
         try await images.removeAll()
         try await context.store.keepers.remove(NotesFile.paths(of: state.name))
+        context.otherStores?.index.add(state.identity, in: destination.location)
         try await session.remove()
         return use
     }

@@ -323,7 +323,7 @@ public struct RecoverCluster: Sendable {
         for place in places {
             do {
                 let infrastructure = try context.infrastructure(place)
-                if let found = try await lost.find(in: infrastructure.cloud, doing: "recovering the cluster") {
+                if let found = try await lost.find(in: infrastructure.cloud) {
                     return (found.identity, infrastructure)
                 }
                 clouds.append(infrastructure.cloud)

@@ -87,11 +87,14 @@ public struct ValidateCluster: Sendable {
             if let holder = try await context.store.lockHolder(name) ?? (report.isHealthy ? nil : earlierHolder) {
                 report = report.during(holder.activity)
             } else if !report.isHealthy, try notes.hasUnfinishedPlan(for: state) {
-                report = report.after(unfinished: "apply")
+                report = report.after(unfinished: "apply", isSavedPlan: true)
             } else if !report.isHealthy {
-                let unfinished = await unfinishedCommand(on: name)
-                let resume = work.commandFinishingRoll(after: unfinished)
-                if let unfinished { report = report.after(unfinished: unfinished, resume: resume) }
+                let unfinished = await unfinishedRun(on: name)
+                let resume = work.commandFinishingRoll(after: unfinished?.kind)
+                if let unfinished {
+                    let isSavedPlan = unfinished.kind == CommandKind.apply(planDigest: nil).name
+                    report = report.after(unfinished: unfinished.command, isSavedPlan: isSavedPlan, resume: resume)
+                }
                 if let resume { report = report.finishingRoll(with: resume) }
             }
             report = report.with(keeper, isExpected: state.desired.spec.keeper != nil, now: asked)
@@ -109,10 +112,10 @@ public struct ValidateCluster: Sendable {
         }
     }
 
-    /// Returns the verb of the last run, if an operator started it and it was killed or interrupted.
-    private func unfinishedCommand(on name: String) async -> String? {
+    /// Returns the last run, if an operator started it and it was killed or interrupted.
+    private func unfinishedRun(on name: String) async -> RunSummary? {
         guard let last = try? await context.recentRuns(name, limit: 1).first else { return nil }
-        return [.killed, .interrupted].contains(last.outcome) && last.command != "serve" ? last.command : nil
+        return [.killed, .interrupted].contains(last.outcome) && last.command != "serve" ? last : nil
     }
 
     private func history(of state: ClusterState, work: UnfinishedWork) async throws -> HealthWarnings.History {

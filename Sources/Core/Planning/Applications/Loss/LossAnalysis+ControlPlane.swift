@@ -36,7 +36,7 @@ extension LossAnalysis {
         let quorum = EtcdQuorum(voters: controlPlane.voters)
         let etcd = LossForecast.Etcd(voters: controlPlane.voters, remaining: remaining, hasQuorum: quorum.isMet(by: remaining))
         let repair: Advice = "repair the control plane first; see: \(slipway: "validate cluster \(state.name)")"
-        let edit: Advice = "\(slipway: "edit cluster \(state.name)")"
+        let edit: Advice = "\(slipway: "edit cluster \(state.name)", changing: "controlPlane")"
         var findings: [Finding] = []
         func add(_ kind: Finding.Kind, _ subject: String, _ effect: String, remedy: Advice, isOutage: Bool = true) {
             findings.append(Finding(kind: kind, isOutage: isOutage, subject: subject, effect: effect, remedy: remedy))

@@ -64,7 +64,7 @@ struct RestoreSteps {
                 + "(\(reason)), and may still be serving the old data",
             hint: "bring \(hosts.count > 1 ? "them" : "it") back, or correct an address that has changed; "
                 + "\(HostRemoval(fleet.spec).adviceIfGone(hosts)), then run: \(slipway: "\(restore) -f FILE"); "
-                + "without a spec file: \(slipway: "edit cluster \(fleet.name)"), then: \(slipway: restore)")
+                + "without a spec file: \(slipway: "edit cluster \(fleet.name)", isLiteral: true), then: \(slipway: restore)")
     }
 
     /// Hosts that were given up still have the old members' data, and certificates that clients trust.

@@ -28,7 +28,7 @@ enum UpgradeRules {
             throw refuse(
                 "spec.kubernetesVersion is \(wanted), and \(machine.name) has \(version): minor releases cannot be skipped",
                 SupportedVersions.canUpgrade(from: version, to: wanted)
-                    ? "upgrade one at a time: \(slipway: "upgrade cluster \(state.name)")"
+                    ? "upgrade one at a time: \(slipway: "upgrade cluster \(state.name)", changing: "kubernetesVersion")"
                     : "\(slipway: "set cluster \(state.name) kubernetesVersion=\(version)") reverts it; "
                         + "for \(wanted) create a new cluster and move your workloads"
             )
