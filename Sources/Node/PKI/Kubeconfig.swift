@@ -66,6 +66,13 @@ public enum Kubeconfig {
         try reading(text, doing: "looking for the cluster in the kubeconfig file", for: cluster).ownContexts(OwnedNames(cluster)).first
     }
 
+    /// Returns the names of the contexts if none of them is current, and otherwise nothing.
+    public static func contextsToChooseFrom(in text: String) throws -> [String] {
+        let document = try reading(text, doing: "reading the kubeconfig file", for: nil)
+        guard document.currentContext?.isEmpty ?? true else { return [] }
+        return document.entries(.contexts).compactMap { $0["name"]?.scalar?.string }
+    }
+
     /// Returns whether the cluster's user logs in through a credential plugin.
     public static func hasPlugin(for cluster: ClusterIdentity, in text: String) throws -> Bool {
         try reading(text, doing: "looking for the cluster in the kubeconfig file", for: cluster).entries(.users).contains {

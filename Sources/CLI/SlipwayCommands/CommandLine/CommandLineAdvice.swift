@@ -20,7 +20,12 @@ enum CommandLineAdvice {
         (["keypair"], "create", "to replace keys and authorities: \(slipway: "rotate cluster NAME --all")"),
         (["promote", "distrust", "trust"], "", "to replace keys and authorities: \(slipway: "rotate cluster NAME --all")"),
         (["toolbox", "dump"], "", "to collect the state and logs: \(slipway: "report NAME")"),
-        (["scale"], "", "change the pool's count, then update: \(slipway: "set cluster NAME pools.POOL.count=3")"),
+        (
+            ["scale"], "",
+            "change the pool's count in your spec file and apply it; without a file: \(slipway: "set cluster NAME pools.POOL.count=3")"
+        ),
+        (["restart", "reboot"], "", "to see what needs a repair: \(slipway: "validate cluster NAME")"),
+        (["top"], "", "for the machines and their health: \(slipway: "status NAME"); for their load: \(command: "kubectl top nodes")"),
         (["destroy", "reset"], "", "\(slipway: "delete cluster NAME")"),
         (["list", "ls"], "", "\(slipway: "get clusters")"),
         (["describe", "show"], "", "\(slipway: "status NAME")"),
@@ -30,6 +35,11 @@ enum CommandLineAdvice {
         (["node", "nodes", "nodegroup", "nodepool", "machine"], "create", "workers come in pools: \(slipway: "create pool NAME POOL")"),
         (["nodegroup", "nodepool"], "delete", "\(slipway: "delete pool NAME POOL")"),
         (["node", "nodes"], "delete", "\(slipway: "delete machine NAME MACHINE")"),
+    ]
+
+    /// The verbs that delete data or interrupt applications. A similar spelling is no reason to suggest one.
+    static let disruptiveVerbs: Set<String> = [
+        "delete", "restore", "stop", "rotate", "replace", "clean", "patch", "upgrade", "rolling-update", "unlock",
     ]
 
     private static let logs: Advice = "for Slipway's runs: \(slipway: "get runs NAME"); for the machines' logs: \(slipway: "logs NAME")"
@@ -78,6 +88,11 @@ enum CommandLineAdvice {
         "export kubeconfig": [
             (["--all"], "export each cluster by its name; to list them: \(slipway: "get clusters")"), (["--user"], "use --as"),
         ],
+        "apply": [
+            (["--wait"], "leave it out: apply waits until the cluster is ready; --timeout limits how long"),
+            (["--name"], "leave it out: the spec has the cluster's name in metadata.name"),
+        ],
+        "logs": [(["--tail", "-n", "--lines"], "limit the entries by their age, as in --since 5m")],
         "replace": [(["--force"], "to create a cluster that doesn't exist: \(slipway: "create cluster -f FILE")")],
     ]
 
@@ -99,6 +114,12 @@ enum CommandLineAdvice {
                     continue
                 }
                 return usage("\(command) has no option \(option)", advice)
+            }
+            // The value of an unknown option would be taken for a saved plan, and the parser would complain about that instead.
+            if path.text == "apply", let unknown = path.unknownOption {
+                let near = Suggestion.nearest(to: unknown, among: path.arguments.flatMap(\.flags))
+                let hint: Advice = near.map { "did you mean \($0)?" } ?? "list the options: \(command) --help"
+                return usage("\(command) has no option \(TerminalText.clean(unknown))", hint)
             }
             let operands = path.rest.prefix { !$0.hasPrefix("-") }
             if ["get pools", "get machines"].contains(path.text), operands.count > 1, let cluster = operands.first {
@@ -122,7 +143,8 @@ enum CommandLineAdvice {
         func suggesting(_ rest: [String]) -> SlipwayError { usage(cause, "\(slipway: "\(words: path.words + rest)")") }
         // Options aren't repeated, because one may hold a secret.
         let operands = Array(path.rest.prefix { !$0.hasPrefix("-") })
-        if let near = Suggestion.nearest(to: word, among: path.subcommands) { return suggesting([near] + operands.dropFirst()) }
+        let harmless = path.subcommands.filter { !path.words.isEmpty || !disruptiveVerbs.contains($0) }
+        if let near = Suggestion.nearest(to: word, among: harmless) { return suggesting([near] + operands.dropFirst()) }
         // Some tools put the noun first.
         if path.words.isEmpty, operands.count > 1 {
             let swapped: [String] = operands[1] == "list" ? ["get", word + "s"] : [operands[1], word]

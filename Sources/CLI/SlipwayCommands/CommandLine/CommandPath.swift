@@ -30,6 +30,12 @@ struct CommandPath {
 
     func accepts(_ option: String) -> Bool { arguments.contains { $0.flags.contains(option) } }
 
+    /// The first long option that the subcommand doesn't have.
+    var unknownOption: String? {
+        let options = rest.prefix { $0 != "--" }.map { KopsSynonyms.split($0).option }
+        return options.first { $0.hasPrefix("--") && !accepts($0) }
+    }
+
     /// Whether the first positional argument is a cluster's name.
     var takesClusterName: Bool { arguments.first { $0.kind == "positional" }?.valueName == "name" }
 

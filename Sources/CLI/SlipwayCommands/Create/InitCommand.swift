@@ -1,6 +1,8 @@
+import AWSAPI
 import ArgumentParser
 import ClusterModel
 import HostFiles
+import Planning
 import SpecFormat
 
 struct InitCommand: AsyncParsableCommand {
@@ -19,6 +21,8 @@ struct InitCommand: AsyncParsableCommand {
     @Argument(help: "The cluster's name.") var name = "demo"
     @Option(help: "The cloud provider. Default: local.") var cloud: OfferedCloud?
     @Option(help: ArgumentHelp("Comma-separated CIDRs allowed to reach the API and SSH.", valueName: "cidr,...")) var access: String?
+    @Option(help: ArgumentHelp("Comma-separated zones. Default on AWS: three of your region's.", valueName: "a,b,c")) var zones: String?
+    @Option(help: "The AWS region. Default: the one that the AWS CLI uses, or us-east-1.") var region: String?
     @Option(help: ArgumentHelp("Comma-separated hosts of the control plane.", valueName: "host,...")) var hosts: String?
     @Option(help: ArgumentHelp("The file to write, or - for standard output.", valueName: "file"), completion: .file())
     var out = "cluster.yaml"
@@ -27,11 +31,20 @@ struct InitCommand: AsyncParsableCommand {
         var spec = StarterSpec(name: name, provider: cloud?.provider ?? .byDefault)
         spec.access = access?.list ?? []
         spec.hosts = hosts?.list ?? []
+        spec.zones = zones?.list ?? chosenRegion.flatMap(spec.zones(in:)) ?? spec.zones
         return spec
     }
 
+    private var chosenRegion: String? { region ?? (try? AWSSettings(CommandEnvironment.current.environment))?.region }
+
     func validate() throws {
-        if access != nil, !spec.needsAccess { throw ValidationError("--access needs a public cloud, such as --cloud aws") }
+        if access != nil, !spec.needsAccess, !spec.needsHosts { throw ValidationError("--access needs another cloud, such as --cloud aws") }
+        if zones != nil, spec.needsHosts { throw ValidationError("Hosts get their zones in the file; leave out --zones") }
+        if region != nil, !spec.hasRegions { throw ValidationError("--region needs --cloud aws") }
+        if region != nil, zones != nil { throw ValidationError("The zones select the region; leave out --region") }
+        if zones == nil, spec.hasRegions, let chosenRegion, spec.zones(in: chosenRegion) == nil {
+            throw ValidationError("The zones of the region \(TerminalText.quoted(chosenRegion)) aren't known; name them with --zones")
+        }
         if hosts != nil, !spec.needsHosts { throw ValidationError("--hosts needs --cloud hosts") }
         if name == "cluster" { throw ValidationError("Leave out the word cluster: slipway init NAME") }
         if cloud == nil, OfferedCloud(argument: name) != nil { throw ValidationError("To choose the cloud, write --cloud \(name)") }
@@ -39,11 +52,14 @@ struct InitCommand: AsyncParsableCommand {
 
     func run() async throws {
         let console = Console.current
-        _ = try spec.sample()
+        let cluster = try spec.sample()
+        try EvenControlPlane.check(cluster, existing: 0)
         guard out != "-" else { return console.print(spec.text) }
         try write(Array(spec.text.utf8))
         let edit = spec.missingField.map { "fill in \($0), then" } ?? "next"
-        console.say("wrote \(out); \(edit): \(slipway: "apply -f \(out)")")
+        let file = out.hasPrefix("-") ? "./\(out)" : out
+        let consent = cluster.fieldsOpenToWorld.isEmpty ? [] : ["--open-to-world"]
+        console.say("wrote \(out); \(edit): \(slipway: "apply -f \(file) \(words: consent)")")
     }
 
     private func write(_ bytes: [UInt8]) throws {

@@ -67,6 +67,7 @@ struct KubeconfigFile: Sendable {
             do {
                 guard try await KubeconfigFile(path: path).remove(cluster) else { continue }
                 console.say("removed cluster \(cluster.name) from \(path)")
+                if places.kubeconfigs == [path] { KubeconfigFile(path: path).reportMissingContext(console: console) }
             } catch let error as SlipwayError {
                 let context = (try? KubeconfigFile(path: path).context(of: cluster)) ?? cluster.name
                 failure = SlipwayError(
@@ -76,6 +77,14 @@ struct KubeconfigFile: Sendable {
             }
         }
         if let failure { throw failure }
+    }
+
+    /// Choosing a context for the user could send their next command to a production cluster.
+    private func reportMissingContext(console: Console) {
+        let text = String(decoding: (try? UserFile.read(path)) ?? [], as: UTF8.self)
+        guard let contexts = try? Kubeconfig.contextsToChooseFrom(in: text), let first = contexts.first else { return }
+        let choice = contexts.count == 1 ? first : "CONTEXT"
+        console.say("kubectl has no current context now; to choose one: \(command: "kubectl config use-context \(choice)")")
     }
 
     /// Adds the entry and returns the name of its context.

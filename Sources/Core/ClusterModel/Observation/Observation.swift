@@ -152,6 +152,8 @@ public struct ClusterObservation: Codable, Sendable, Equatable {
     public var waitingVolumes: [String: [WaitingVolume]]?
     /// Where the DNS pods run, or nil if there are fewer than two.
     public var dnsPlacement: DNSPlacement?
+    /// Whether the DNS add-on's Deployment was edited to have no pods.
+    @Transient public var isDNSScaledToZero: Bool?
     /// The health of the cluster's DNS, or nil if it wasn't checked.
     public var names: APIHealth?
     /// The pods, budgets and volumes, or nil if they weren't read.

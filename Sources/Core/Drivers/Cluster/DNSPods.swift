@@ -17,6 +17,13 @@ public struct DNSPods: Sendable {
     var areReady: Bool { pods.allSatisfy(\.isReady) }
     var nodes: Set<String> { Set(pods.compactMap(\.node)) }
 
+    /// Returns whether someone has scaled the add-on to zero. This makes a request only if there is no pod.
+    public func areScaledToZero() async throws -> Bool {
+        guard pods.isEmpty else { return false }
+        let deployment = try await cluster.get(path: "/apis/apps/v1/namespaces/\(Self.namespace)/deployments/coredns")
+        return deployment?["spec"]?["replicas"] == 0
+    }
+
     /// Returns nil if there are too few pods to spread.
     public func placement(among all: [NodeObservation]) async throws -> ClusterObservation.DNSPlacement? {
         guard pods.count > 1 else { return nil }

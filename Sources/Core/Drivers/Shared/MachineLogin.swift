@@ -18,8 +18,14 @@ public struct MachineLogin: Sendable {
 
     /// - Throws: `.notFound` if the machine isn't in the state or has no address yet.
     public func endpoint(_ machine: String, state: ClusterState) async throws -> HostEndpoint {
-        guard let entry = state.machines[machine], let address = entry.loginAddress, entry.hostKeyFingerprint != nil || entry.host != nil
-        else {
+        guard let entry = state.machines[machine] else {
+            let fullName = "\(state.name)-\(machine)"
+            throw SlipwayError(
+                .notFound, at: Address(.machine, machine), doing: "logging in", cause: "cluster \(state.name) has no such machine",
+                hint: state.machines[fullName] == nil
+                    ? "list the machines: \(slipway: "get machines \(state.name)")" : "use its full name, \(fullName)")
+        }
+        guard let address = entry.loginAddress, entry.hostKeyFingerprint != nil || entry.host != nil else {
             throw SlipwayError(
                 .notFound, at: Address(.machine, machine), doing: "logging in", cause: "the state has no address for it",
                 hint: "list the machines: \(slipway: "get machines \(state.name)")")

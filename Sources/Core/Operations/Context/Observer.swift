@@ -138,7 +138,9 @@ package struct Observer: Sendable {
                     seen.helmFailure = error.cause
                 }
                 if self.workload != .nothing, seen.addons?[AddonSpec.dns] != nil {
-                    seen.dnsPlacement = try? await DNSPods(in: access).placement(among: seen.nodes)
+                    let pods = try? await DNSPods(in: access)
+                    seen.dnsPlacement = try? await pods?.placement(among: seen.nodes)
+                    seen.isDNSScaledToZero = try? await pods?.areScaledToZero()
                 }
                 if self.workload != .nothing { seen.waitingVolumes = await waitingVolumes(on: seen.nodes, access, cloud, state: state) }
                 if self.workload == .dnsPlacement {

@@ -4,10 +4,13 @@ import Drivers
 import Planning
 
 extension PlanAnnotator {
-    /// Warns a preview's reader about the objects of `manifests` that were edited outside Slipway, and that the plan leaves as they are.
+    /// Warns about objects that were edited outside Slipway, and that the plan leaves as they are. Reading them takes time, so only a
+    /// preview reads those of `manifests`. Those of DNS are read if it was scaled to zero, because the cluster is of no use then.
     func addingDrift(to plan: Plan) async throws -> Plan {
-        guard isPreview, helmTurn != .never, [.update, .roll].contains(plan.intent), seen.cluster.api.status == .ready else { return plan }
-        let names = Set((desired.spec.manifests ?? []).map(\.name)).subtracting(plan.targets(of: .applyAddon))
+        guard helmTurn != .never, [.update, .roll].contains(plan.intent), seen.cluster.api.status == .ready else { return plan }
+        var names = isPreview ? Set((desired.spec.manifests ?? []).map(\.name)) : []
+        if seen.cluster.isDNSScaledToZero == true { names.insert(AddonSpec.dns) }
+        names.subtract(plan.targets(of: .applyAddon))
         let installed = (seen.cluster.addons ?? [:]).filter { names.contains($0.key) }
         guard !installed.isEmpty else { return plan }
         let located = state.refreshed(by: seen.cloud)

@@ -28,6 +28,7 @@ public enum Validation {
         if !content.addons.isEmpty || observation.cluster.addons?.isEmpty == false || !view.helmReleases.isEmpty {
             conditions.append(view.addons())
         }
+        if state.isOnlyPlanned, observation.cloud.network == nil { conditions = conditions.map(view.notBuilt) }
         if view.isStopped { conditions = conditions.map(view.stopped) }
         let report = ValidationReport(cluster: state.name, isHealthy: conditions.allSatisfy(\.passed), conditions: conditions)
         // An update can't help once etcd has permanently lost its quorum, so no other remedy works.
@@ -60,6 +61,16 @@ public enum Validation {
         var isStopped: Bool {
             let created = entries.filter { $0.providerID != nil }
             return !created.isEmpty && created.allSatisfy { statuses[$0.name] == .stopped }
+        }
+
+        /// Gives every failed condition the same problem. Nothing is broken in a cluster that was only previewed.
+        func notBuilt(_ condition: Condition) -> Condition {
+            guard !condition.passed else { return condition }
+            var condition = condition
+            let remedy: Advice = "create it: \(slipway: "update cluster \(state.name) --yes")"
+            let cause = "it has not been built yet: without --yes, a command only shows its plan"
+            condition.problems = [Problem(Address(.cluster, state.name), cause, remedy)]
+            return condition
         }
 
         /// Collapses a failed condition into one problem and remedy, because only the cloud can be queried about a stopped cluster. A host

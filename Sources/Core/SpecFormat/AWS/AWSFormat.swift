@@ -13,7 +13,7 @@ struct AWSFormat: CloudFormat {
     var starter: StarterSpec.Cloud {
         StarterSpec.Cloud(
             note: "Credentials come from the same places as the AWS CLI's. The zones select the region.",
-            zones: ["us-east-1a", "us-east-1b", "us-east-1c"], needsAccess: true)
+            zones: ["us-east-1a", "us-east-1b", "us-east-1c"], needsAccess: true, zonesInRegion: AWSZone.usualZones)
     }
 
     var machineRange: (path: FieldPath, what: String, title: String) { (.vpcCIDR, "the VPC", "the VPC's range") }

@@ -51,7 +51,11 @@ public struct FieldDescription: Encodable, Sendable {
                 let hint: Advice = names.isEmpty ? "end the path at \(field.name)" : "it has: \(names.joined(separator: ", "))"
                 // Messages and the manual shorten cloud.aws.image to aws.image.
                 let inCloud = field.fields.first { $0.name == "cloud" }?.fields.contains { $0.name == step } == true
-                let meant = inCloud ? "cloud.\(steps[index...].joined(separator: "."))" : Suggestion.nearest(to: step, among: names)
+                let below = field.fields.flatMap { $0.paths(endingIn: step) }.map {
+                    (steps[..<index].dropFirst() + [$0]).joined(separator: ".")
+                }
+                var meant = below.isEmpty ? Suggestion.nearest(to: step, among: names) : Suggestion.choice(below)
+                if inCloud { meant = "cloud.\(steps[index...].joined(separator: "."))" }
                 throw SpecEdit.refuse(
                     "\(field.name) has no field \(TerminalText.quoted(step))",
                     meant.map { "did you mean \(TerminalText.clean($0))?" } ?? hint)
@@ -59,6 +63,9 @@ public struct FieldDescription: Encodable, Sendable {
         }
         self = field
     }
+
+    /// Returns the paths of the fields of this name that are directly inside this one.
+    private func paths(endingIn last: String) -> [String] { fields.filter { $0.name == last }.map { "\(name).\($0.name)" } }
 
     /// Returns the paths of all values below `spec`, for completion.
     /// - Parameter pools: the pools' names, for paths that can be set. With nil, paths lead through every list without naming an item.

@@ -6,9 +6,11 @@ public struct StarterSpec: Sendable {
         /// How Slipway gets access to the cloud.
         var note: String
         var zones: [String] = []
-        /// The number of workers, or nil for one in each zone.
+        /// The smallest number of workers. Each zone has at least one.
         var workers: Int?
         var needsAccess = false
+        /// Returns the zones to use in a region. Nil for a cloud without regions.
+        var zonesInRegion: (@Sendable (String) -> [String]?)?
     }
 
     private let name: String
@@ -17,14 +19,21 @@ public struct StarterSpec: Sendable {
     public var access: [String] = []
     /// The hosts of the control plane.
     public var hosts: [String] = []
+    public var zones: [String]
 
     public init(name: String, provider: CloudProvider) {
         self.name = name
         self.provider = provider
+        zones = provider.format.starter.zones
     }
 
     public var needsAccess: Bool { provider.format.starter.needsAccess }
     public var needsHosts: Bool { provider.traits.listsHosts }
+
+    public var hasRegions: Bool { provider.format.starter.zonesInRegion != nil }
+
+    /// Returns nil if the region's zones aren't known.
+    public func zones(in region: String) -> [String]? { provider.format.starter.zonesInRegion?(region) }
 
     /// The field that the user has yet to fill in.
     public var missingField: String? {
@@ -47,15 +56,26 @@ public struct StarterSpec: Sendable {
                 provider: \(provider.rawValue)
 
             """
-        return head + (needsAccess ? accessText : "") + (needsHosts ? hostsText : machinesText)
+        return head + accessText + (needsHosts ? hostsText : machinesText)
     }
 
     private var accessText: String {
+        guard needsAccess else { return access.isEmpty ? "" : apiAccessText }
+        return """
+              # Only these ranges can connect. List your public address, as in [203.0.113.7/32].
+              access:
+                api: \(Self.list(access))
+                ssh: \(Self.list(access))
+
+            """
+    }
+
+    /// Slipway leaves SSH to the owner of the hosts.
+    private var apiAccessText: String {
         """
-          # Only these ranges can connect. List your public address, as in [203.0.113.7/32].
+          # Only the hosts and these ranges can reach the API.
           access:
             api: \(Self.list(access))
-            ssh: \(Self.list(access))
 
         """
     }
@@ -75,15 +95,18 @@ public struct StarterSpec: Sendable {
     }
 
     private var machinesText: String {
-        let (zones, type) = (provider.format.starter.zones, provider.traits.defaultInstanceType)
+        let type = provider.traits.defaultInstanceType
+        // etcd needs an odd number of members, but the workers can use every zone.
+        let isEven = zones.count.isMultiple(of: 2)
+        let poolZones = isEven ? "\n      zones: \(Self.list(zones))" : ""
         return """
               controlPlane:
                 # One machine in each zone. Three survive the loss of one.
-                zones: \(Self.list(zones))
+                zones: \(Self.list(isEven ? Array(zones.dropLast()) : zones))
                 instanceType: \(type)
               pools:
                 - name: nodes
-                  count: \(provider.format.starter.workers ?? zones.count)
+                  count: \(max(provider.format.starter.workers ?? 0, zones.count))\(poolZones)
                   # A change replaces the workers one at a time.
                   # To list the types: slipway get instance-types --cloud \(provider.rawValue)
                   instanceType: \(type)
@@ -95,12 +118,18 @@ public struct StarterSpec: Sendable {
 }
 
 extension StarterSpec {
-    /// Returns the spec's cluster, with reserved addresses in place of the hosts and of missing ranges. No name is looked up.
-    /// - Throws: `SpecDiagnostics` for an invalid name or range.
+    /// Returns the spec's cluster, with reserved addresses in place of the hosts' names and of missing values. No name is looked up.
+    /// - Throws: `SpecDiagnostics` for an invalid name, range, zone or host.
     public func sample() throws -> Cluster {
         var filled = self
-        if access.isEmpty { filled.access = ["192.0.2.1/32"] }
-        filled.hosts = ["192.0.2.1"]
-        return try SpecDecoder.decode(filled.text, file: "the new spec").get().cluster
+        if needsAccess, access.isEmpty { filled.access = ["192.0.2.1/32"] }
+        if hosts.isEmpty { filled.hosts = ["192.0.2.1"] }
+        let names = hosts
+        let resolve: SpecDecoder.HostResolver = { name in
+            // From 192.0.2.1 on.
+            let index = names.firstIndex { $0 == name || $0.hasSuffix("@\(name)") } ?? 0
+            return IPv4Address(rawValue: 0xC000_0201 + UInt32(index))
+        }
+        return try SpecDecoder.decode(Array(filled.text.utf8), file: "the new spec", resolveHost: resolve).get().cluster
     }
 }

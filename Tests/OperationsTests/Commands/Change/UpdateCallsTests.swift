@@ -19,8 +19,8 @@ import Testing
     private static let six = CreatedCluster(cluster(workers: 3))
 
     /// When images are available, the cluster gets the default add-ons, whose objects are of twelve kinds. One more list finds
-    /// the DNS pods.
-    @Test(arguments: [(false, 0), (true, 13)]) func emptyUpdateMakesMinimalCalls(hasAddons: Bool, lists: Int) async throws {
+    /// the DNS pods. The simulator has none, so their Deployment is read too.
+    @Test(arguments: [(false, 0), (true, 14)]) func emptyUpdateMakesMinimalCalls(hasAddons: Bool, lists: Int) async throws {
         try await Harness.with(simulator: Simulator(isIsolated: !hasAddons)) { harness in
             _ = try await harness.create(Self.cluster(workers: 3))
             let before = harness.simulator.calls

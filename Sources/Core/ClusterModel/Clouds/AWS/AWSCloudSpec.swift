@@ -187,6 +187,13 @@ public enum AWSZone {
         return isRegion(region) ? region : nil
     }
 
+    /// Returns three zones that every account has in a region, or nil if there are none: us-west-1 gives each account two of its three.
+    public static func usualZones(in region: String) -> [String]? {
+        guard isRegion(region), region != "us-west-1" else { return nil }
+        let letters = ["ap-northeast-1": "acd", "ca-central-1": "abd", "cn-north-1": "abd"][region] ?? "abc"
+        return letters.map { "\(region)\($0)" }
+    }
+
     /// A region's name ends with a number: `eu-central-1`, `us-gov-west-1`.
     public static func isRegion(_ text: String) -> Bool {
         let parts = text.split(separator: "-", omittingEmptySubsequences: false)
