@@ -24,7 +24,10 @@ struct UserPaths: Sendable {
     func chosenStore(_ named: String?) -> String? { named ?? variable("SLIPWAY_STATE") }
 
     /// The folder of the `ClusterIndex`. It is in the home folder even for root, because it lists one user's stores.
-    var clusterIndex: String { "\(home)/.cache/slipway/clusters" }
+    var clusterIndex: String {
+        let cache = variable("XDG_CACHE_HOME").flatMap { $0.hasPrefix("/") ? $0 : nil } ?? "\(home)/.cache"
+        return "\(cache)/slipway/clusters"
+    }
 
     /// Returns the key file from the command line, `$SLIPWAY_KEY_FILE`, or the home folder, in that order.
     func key(_ named: String?) throws -> KeyFile {
