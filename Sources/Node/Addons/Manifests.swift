@@ -47,6 +47,9 @@ public enum Manifests {
         } catch {
             throw refusal(error.message, line: error.line, error.suggestion)
         }
+        if let line = documents.compactMap(\.lostValueLine).min() {
+            throw refusal(YAMLNodes.lostValueProblem, line: line, YAMLNodes.lostValueAdvice)
+        }
         if let other = documents.first(where: { $0.value != .object($0.value.members) }) {
             throw refusal("values are a mapping", line: other.line)
         }

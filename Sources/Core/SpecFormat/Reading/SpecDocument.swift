@@ -46,6 +46,12 @@ struct SpecDocument {
                 ],
                 source, file)
         }
+        if let mark = nodes.lostValue {
+            // The line has the value, which is probably a password.
+            let finding = Finding(
+                path: .root, mark: mark, message: YAMLNodes.lostValueProblem, suggestion: YAMLNodes.lostValueAdvice, hidesSource: true)
+            throw SpecDiagnostics([FindingLocator(file: file, lines: source.lines).diagnostic(for: finding)])
+        }
         guard linesBefore > 0 else {
             (root, renamedKeys) = (first, nodes.renamedKeys)
             return

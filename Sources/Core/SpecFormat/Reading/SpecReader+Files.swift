@@ -38,7 +38,7 @@ extension SpecReader {
             if isGiven(content), isGiven(source) {
                 report(source, "the file has both 'source' and 'content'", suggestion: "keep one of them")
             } else if file.isSecret, let blank = [content, source].first(where: { marks[$0] != nil && !isGiven($0) }) {
-                // An unset variable leaves a bare key, and YAML reads a password such as !abc as a tag without a value.
+                // An unset variable leaves a bare key.
                 report(
                     blank, "'\(blank.lastField ?? "")' has no value",
                     suggestion: "give the value in quotes, or leave the key out to keep the stored content")

@@ -46,6 +46,10 @@ struct AssignedValue {
             let example = mayHoldSecret ? "" : ": \(YAMLText.doubleQuoted(text).shellQuoted)"
             throw SpecEdit.refuse("the value of '\(path)' is not YAML", "put quotes around a text\(example)")
         }
+        // A value that is only a tag isn't a document of its own, so it gets a key.
+        if [text, "value: \(text)"].contains(where: { (try? YAMLNodes($0))?.lostValue != nil }) {
+            throw SpecEdit.refuse("in '\(path)', \(YAMLNodes.lostValueProblem)", YAMLNodes.lostValueAdvice)
+        }
         guard !Self.joinsLines(text, value) else {
             throw SpecEdit.refuse(
                 "the value of '\(path)' has a line break inside a text, which YAML would turn into a space",

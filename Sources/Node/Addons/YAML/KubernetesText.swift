@@ -12,6 +12,8 @@ enum KubernetesText {
         var itemLines: [Int] = []
         /// The keys whose values a later key of the same name replaced.
         var repeatedKeys: [(name: String, line: Int)] = []
+        /// The line of the first value that YAML has read as a tag or an anchor.
+        var lostValueLine: Int?
     }
 
     static func documents(_ text: String) throws(YAMLProblem) -> [Document] {
@@ -61,6 +63,7 @@ enum KubernetesText {
                     throw YAMLProblem(message: AliasBudget.problem, line: place.line, suggestion: AliasBudget.advice)
                 }
                 let nodes = try YAMLNodes(text, renames: 100)
+                let lostValueLine = nodes.lostValue.map { line - 1 + $0.line }
                 return try nodes.roots.map { root in
                     func start(of node: Node) -> Int { line - 1 + (node.mark?.line ?? 1) }
                     if let line = Self.line(tooDeepIn: root) {
@@ -69,7 +72,8 @@ enum KubernetesText {
                     let items = root.mapping?.first { $0.key.scalar?.string == "items" }?.value.sequence
                     return Document(
                         value: try NodeConverter(names: nodes.renamedKeys).value(root), line: start(of: root),
-                        itemLines: items?.map(start) ?? [], repeatedKeys: nodes.renamedKeys.map { ($0.value, line - 1 + $0.key.line) })
+                        itemLines: items?.map(start) ?? [], repeatedKeys: nodes.renamedKeys.map { ($0.value, line - 1 + $0.key.line) },
+                        lostValueLine: lostValueLine)
                 }
             }
         } catch {

@@ -58,6 +58,29 @@ public struct YAMLNodes {
         return documents
     }
 
+    public static let lostValueProblem = "YAML reads a value that starts with ! or & as a tag or an anchor, so the key has no value"
+    public static let lostValueAdvice: Advice = "put quotes around the value"
+
+    /// The position of the first value that is only a tag or an anchor, as an unquoted password that starts with `!` or `&` is.
+    public var lostValue: SourceMark? {
+        var marks: [SourceMark] = []
+        var pending = roots
+        while let node = pending.popLast() {
+            pending += node.mapping.map { Array($0.values) } ?? node.sequence.map(Array.init) ?? []
+            guard let scalar = node.scalar, Self.isLost(scalar), let mark = scalar.mark else { continue }
+            marks.append(SourceMark(line: mark.line, column: mark.column))
+        }
+        return marks.min()
+    }
+
+    private static func isLost(_ scalar: Node.Scalar) -> Bool {
+        guard scalar.style == .plain, ["", "~", "null", "Null", "NULL"].contains(scalar.string) else { return false }
+        let isEmptyAnchor = scalar.anchor != nil && scalar.string.isEmpty
+        // Yams gives untagged nodes these tags once it has compared them.
+        let usualTags = ["", Tag.Name.null.rawValue, Tag.Name.str.rawValue]
+        return isEmptyAnchor || !usualTags.contains(scalar.tag.rawValue)
+    }
+
     /// Returns whether YAML 1.1 treats the scalar as a line break.
     public static func isLineBreak(_ scalar: Unicode.Scalar) -> Bool {
         switch scalar.value {
