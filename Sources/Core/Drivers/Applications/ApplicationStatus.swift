@@ -108,7 +108,7 @@ package struct ApplicationStatus: Sendable {
         doing: String, problem: String, controller: PodObservation.Controller?, state: ClusterState, cluster: any ClusterAccess
     ) async -> SlipwayError {
         var error = await SlipwayError(.refused, doing: doing, cause: explaining(problem, controller: controller, cluster: cluster))
-            .explainingCrash(among: pods?.filter { !$0.isReady && !$0.isEnding } ?? [], state: state, cluster: cluster)
+            .explainingCrash(among: pods?.filter { !$0.isReady && !$0.isEnding } ?? [], state: state)
         let remedy: Advice = stuckPod?.node.map { Self.remedy(forDownNode: $0, in: state) + ";" } ?? "fix that,"
         error.hint =
             "\(remedy) then run the same command again; \(consent: .skipPodWait) continues without protecting applications; "

@@ -58,12 +58,12 @@ import Testing
 
     // MARK: Pods that crash
 
-    @Test func crashingPodErrorIncludesExitCodeAndLog() async throws {
+    @Test func crashingPodErrorHasExitCodeAndLogCommand() async throws {
         store.pods.withLock { $0 = [pod(of: "web") { $0.crash = .init(container: "app", exitCode: 255) }] }
         store.events.withLock { $0 = ["Normal Started: Started container app"] }
         let error = try await expectError(.failed) { _ = try await applyAddons([("shop", deployment("web"))]) }
         #expect(error.cause.hasSuffix("container app of shop/web-5d9-x exited with code 255"))
-        #expect(error.log == ["exec /web: no such file or directory"] && error.events == ["Normal Started: Started container app"])
+        #expect(error.log.isEmpty && error.events == ["Normal Started: Started container app"])
         #expect(error.hint?.hasSuffix("logs --previous --namespace shop web-5d9-x --container app") == true)
     }
 

@@ -103,7 +103,7 @@ struct StartFirst {
         let cluster = wait.cluster
         guard left > 0 else {
             throw await SlipwayError(.refused, doing: "starting a new pod first", cause: status.explaining(problem, cluster: cluster))
-                .explainingCrash(among: new, state: wait.state, cluster: cluster)
+                .explainingCrash(among: new, state: wait.state)
         }
         let optOut = status.application.startFirstOptOut(using: wait.state.kubectl)
         let wayOut = "the old pod keeps running; if two can't run at once, have it evicted: \(optOut)"

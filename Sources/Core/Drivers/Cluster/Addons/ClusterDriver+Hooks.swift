@@ -71,7 +71,7 @@ extension ClusterDriver {
             .failed, doing: "waiting for the chart hook \(reference.title) to finish",
             cause: pods.compactMap(\.waiting).first ?? (progress == .failed ? "the hook failed" : "none of its pods is running"),
             hint: "\(state.kubectl) logs \(reference.option)\(reference.kind.lowercased())/\(reference.name)"
-        ).explainingCrash(among: pods, state: state, cluster: cluster)
+        ).quotingCrash(among: pods, state: state, cluster: cluster)
     }
 }
 

@@ -54,7 +54,7 @@ extension ClusterDriver {
             return await error(
                 "\(pod.title) isn't either: \(reason)",
                 hint: "\(command: "\(state.kubectl) describe pod --namespace \(pod.namespace) \(pod.name)")"
-            ).explainingCrash(among: [pod], state: state, cluster: cluster)
+            ).quotingCrash(among: [pod], state: state, cluster: cluster)
         }
         guard let pod = pods.first(where: { $0.controller?.kind == "DaemonSet" }) ?? pods.first else {
             return error(

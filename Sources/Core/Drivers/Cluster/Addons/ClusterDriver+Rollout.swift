@@ -74,7 +74,7 @@ extension ClusterDriver {
                 ?? "no progress for \(standstill): \(lines.last ?? "it does not exist")",
             hint: "\(state.kubectl) describe pods --namespace \(namespace)")
         error.events = eventLines
-        throw await error.explainingCrash(among: pods, state: state, cluster: cluster)
+        throw await error.quotingCrash(among: pods, state: state, cluster: cluster)
     }
 
     /// Advances a DaemonSet rollout by one pod when unresponsive nodes block it.

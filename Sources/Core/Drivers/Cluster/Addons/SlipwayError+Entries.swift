@@ -10,8 +10,8 @@ extension SlipwayError {
         if let token { values.formUnion(CloudTokenSecret.texts(of: token)) }
         var error = self
         (error.cause, error.events) = (cause.withoutValues(values), events.map { $0.withoutValues(values) })
-        // A program may log any piece of a value, in any form. The hint has the command that prints the log.
-        error.log = entry?.isStored == true ? [] : log.map { $0.withoutValues(values) }
+        // An application may log any piece of a secret, in any form. The hint has the command that prints the log.
+        error.log = entry == nil ? log.map { $0.withoutValues(values) } : []
         return error
     }
 

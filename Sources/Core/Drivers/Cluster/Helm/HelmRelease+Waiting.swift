@@ -22,12 +22,11 @@ extension HelmRelease {
         } catch let failure as HelmFailure {
             let pods = (try? await unreadyPods()) ?? []
             let reason = (try? await obstacle(among: pods)).map { "; \($0)" } ?? ""
-            var error = await SlipwayError(
+            var error = SlipwayError(
                 .failed, doing: "running \(doing)", cause: failure.message + reason,
                 hint: "\(command: "\(state.kubectl) get pods,jobs --namespace \(namespace)")"
-            ).explainingCrash(among: pods, state: state, cluster: cluster.access)
-            // A program may log any piece of a value. The hint has the command that prints the log.
-            (error.cause, error.log) = (TerminalText.clean(error.cause.withoutValues(values)), [])
+            ).explainingCrash(among: pods, state: state)
+            error.cause = TerminalText.clean(error.cause.withoutValues(values))
             error.hint = error.hint.map { "\($0); then run the same command again, or undo the change in the spec" }
             throw error
         }
