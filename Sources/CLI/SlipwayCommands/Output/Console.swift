@@ -85,20 +85,23 @@ struct Console: Sendable {
 
     /// Writes an already encoded line of JSON to standard error.
     func emit(_ line: String) {
-        writeError(self.line(line, messages))
+        writeError(messageLine(line))
         outputs?.reportLostOutput(message)
     }
 
     /// Replaces the previously drawn lines, in a single write to avoid flicker.
     /// - Parameter above: Permanent text to print before the lines.
     func draw(_ lines: [String], over drawn: Int, above: String = "") {
-        let text = (above.isEmpty ? "" : line(above, messages)) + lines.map { line($0, messages) }.joined()
+        let text = (above.isEmpty ? "" : messageLine(above)) + lines.map(messageLine).joined()
         writeError((drawn > 0 ? "\r\u{1B}[\(drawn)A" : "\r") + "\u{1B}[J" + text)
     }
 
     func showCursor(_ isShown: Bool) { writeError(isShown ? "\u{1B}[?25h" : "\u{1B}[?25l") }
 
-    private func message(_ text: String) -> String { line(json?.line(text) ?? text, messages) }
+    private func message(_ text: String) -> String { messageLine(json?.line(text) ?? text) }
+
+    /// Messages end up in the logs of CI systems. Data is printed as it is, because the user has asked for it.
+    private func messageLine(_ text: String) -> String { line(text.withoutURLSecrets, messages) }
 
     private func line(_ text: String, _ page: Page) -> String {
         let safe = TerminalText.sanitized(text, styles: page.color)

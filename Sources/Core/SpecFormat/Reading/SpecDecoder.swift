@@ -80,9 +80,9 @@ public enum SpecDecoder {
         do {
             layers = try SpecLayers(inputs)
         } catch {
-            return .failure(SpecDiagnostics(SecretExcerpts.hidden(in: error.diagnostics, of: inputs)))
+            return .failure(SpecDiagnostics(SafeExcerpts.applied(to: error.diagnostics, of: inputs)))
         }
-        func shown(_ diagnostics: [Diagnostic]) -> [Diagnostic] { SecretExcerpts.hidden(in: diagnostics.map(layers.placed), of: inputs) }
+        func shown(_ diagnostics: [Diagnostic]) -> [Diagnostic] { SafeExcerpts.applied(to: diagnostics.map(layers.placed), of: inputs) }
         var reader = SpecReader(layers)
         reader.resolveHost = resolveHost
         guard var draft = reader.cluster(layers.root) else {

@@ -71,7 +71,8 @@ public enum TerminalText {
     /// Returns the text sanitized, truncated and in single quotes.
     public static func quoted(_ text: some StringProtocol) -> String {
         let limit = 60
-        let clean = clean(text)
+        // Truncating first could cut off the @ that marks a login.
+        let clean = clean(text).withoutURLSecrets
         return clean.count > limit ? "'\(clean.prefix(limit))…'" : "'\(clean)'"
     }
 
