@@ -11,7 +11,8 @@ import Testing
         ("apply -f cluster.yaml --wait 5m", "--timeout"), ("apply -f cluster.yaml --timout 5m", "did you mean --timeout?"),
         ("apply -f cluster.yaml --name demo", "metadata.name"), ("apply -f cluster.yaml --colour always", "has no option --colour"),
         ("restart demo", "slipway validate"), ("top", "slipway status"), ("validate cluster.yaml", "not its file"),
-        ("validate dmeo", "did you mean demo?"), ("status production", "the store has: demo"),
+        ("validate dmeo", "did you mean demo?"), ("delete dmeo --yes", "did you mean demo?"), ("apply demo", "slipway apply -f FILE"),
+        ("init --cloud aws --region eu-wset-1", "--zones"), ("status production", "the store has: demo"),
         ("logs demo-nodes-a-1", "slipway logs demo --machine demo-nodes-a-1"), ("logs demo --tail 5", "--since"),
         ("ssh demo nodes-a-1", "demo-nodes-a-1"), ("explain instanceType", "pools.instanceType"),
     ])

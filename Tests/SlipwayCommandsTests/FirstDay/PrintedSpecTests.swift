@@ -3,6 +3,16 @@ import Testing
 
 /// A file from `get spec` must stay valid, and drop nothing, whatever other commands record later.
 @Suite struct PrintedSpecTests {
+    @Test func printedJSONWithAMirrorsVersionsIsASpec() async throws {
+        try await Shell.withCluster { shell in
+            let record = #""assets" : {"mirrorVersions": {"1.34.3": {"etcd": "3.6.4"}},"#
+            let printed = await shell.run("get", "spec", "demo", "-o", "json").output
+            try #require(printed.contains(#""assets" : {"#))
+            let file = try shell.write(printed.replacing(#""assets" : {"#, with: record), to: "cluster.json")
+            await shell.expectSuccess("apply", "-f", file, "--detailed-exit-code")
+        }
+    }
+
     @Test(arguments: 0..<8) func printedSpecChangesNothingAfterLaterCommands(printedAfter count: Int) async throws {
         try await Shell.withCluster { shell in
             let files = "nodeDefaults.files=[{path: /etc/token, content: one, secret: true}]"

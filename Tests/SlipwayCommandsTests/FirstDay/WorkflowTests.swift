@@ -134,6 +134,17 @@ import Testing
         }
     }
 
+    @Test func hintsHaveOneCompleteCommand() {
+        let workflow = FileWorkflow(typed: ["base.yaml", "prod.yaml"], namesRelease: false)
+        let apply = "slipway apply -f base.yaml -f prod.yaml --yes"
+        let twice: Advice =
+            "finish: \(slipway: "reconcile cluster demo --yes"); if it remains, run: \(slipway: "update cluster demo --yes")"
+        #expect(workflow.rewrite(twice, keepsPreparations: false).text == "finish: \(apply)")
+        let edit: Advice = "\(slipway: "set cluster demo deletionProtection=false backups=")"
+        let expected = "in prod.yaml, set spec.deletionProtection to false and remove spec.backups, then run: \(apply)"
+        #expect(workflow.rewrite(edit, keepsPreparations: false).text == expected)
+    }
+
     @Test func planSuggestsOnlyWhatItShowed() async throws {
         try await FirstDayUser.with(.file) { user in
             try await user.create()

@@ -107,9 +107,25 @@ import Testing
         }
     }
 
-    @Test(arguments: [["status"], ["validate"], ["get", "clusters"], ["get", "machines"]])
-    func commandWithoutANameListsTheOtherStores(_ command: [String]) async throws {
-        try await withFolders { #expect(await $0.wrong.run(command).messages.contains($0.option)) }
+    @Test(
+        arguments: [["status"], ["validate"], ["get", "clusters"], ["get", "machines"], ["export", "kubeconfig"], ["stop"]], [false, true])
+    func commandWithoutANameListsTheOtherStores(_ command: [String], hasOtherPreview: Bool) async throws {
+        try await withFolders { folders in
+            if hasOtherPreview { await folders.wrong.expectSuccess("create", "cluster", "other", "--assets", "/mirror") }
+            #expect(await folders.wrong.run(command).messages.contains(folders.option))
+        }
+    }
+
+    @Test func renamedFolderIsNotSuggestedUnderItsOldName() async throws {
+        try await withFolders(trace: .tags) { folders in
+            var moved = folders.right
+            moved.workingDirectory = "\(moved.folder)/renamed"
+            try FileManager.default.moveItem(atPath: "\(moved.folder)/right", toPath: "\(moved.folder)/renamed")
+            let run = await folders.wrong.run("apply", "-f", folders.file, "--yes")
+            #expect(run.code == 73 && run.messages.contains("moved") && !run.messages.contains(folders.option), "\(run)")
+            await moved.expectSuccess("status")
+            #expect(await folders.wrong.run("status", "demo").messages.contains("--state \(moved.folder)/renamed/state"))
+        }
     }
 
     @Test func previewLeavesABareCommandUnambiguous() async throws {

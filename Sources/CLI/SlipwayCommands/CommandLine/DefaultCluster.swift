@@ -19,15 +19,20 @@ enum DefaultCluster {
         let environment = CommandEnvironment.current
         if let name = environment.variable(variable) { return name }
         var cause = "no cluster was specified"
-        var elsewhere: Advice?
-        if readingVerbs.contains(path.words.first ?? "") {
-            let access = StoreAccess(commandLine: path.rest)
-            let store = try access.store()
-            let names = try await store.clusters()
-            if names.count == 1 { return names[0] }
-            let built = await withoutPreviews(names, in: store)
+        let access = StoreAccess(commandLine: path.rest)
+        let store = try access.store()
+        let isReading = readingVerbs.contains(path.words.first ?? "")
+        // A usage error shouldn't wait for a bucket, and only the default store can be that of the wrong folder.
+        let listsStore = isReading || UserPaths.current.chosenStore(access.state) == nil
+        let names = listsStore ? try await store.clusters() : []
+        let built = await withoutPreviews(names, in: store)
+        let elsewhere = listsStore && built.isEmpty ? await access.otherStores.advice(besides: store) : nil
+        if isReading {
             if built.count == 1 { return built[0] }
-            if built.isEmpty { elsewhere = await access.otherStores.advice(besides: store) }
+            if names.count == 1 {
+                if let elsewhere { environment.console.say("\(store.location) has only a preview of cluster \(names[0]); \(elsewhere)") }
+                return names[0]
+            }
             if names.isEmpty, path.words == ["status"] {
                 throw SlipwayError(
                     .notFound, doing: "choosing a cluster", cause: "\(store.location) has no clusters",
@@ -39,8 +44,8 @@ enum DefaultCluster {
         let file = path.accepts("--file") ? ", give a spec file with -f," : ""
         throw SlipwayError(
             .usage, doing: "reading the command line", cause: cause,
-            hint: elsewhere
-                ?? "add its name after '\(path.text)'\(file) or set $\(variable); to list the names: \(slipway: "get clusters")")
+            hint: "add its name after '\(path.text)'\(file) or set $\(variable); "
+                + (elsewhere ?? "to list the names: \(slipway: "get clusters")"))
     }
 
     /// Leaves out the clusters that have only a spec. One whose state can't be read may have been built.

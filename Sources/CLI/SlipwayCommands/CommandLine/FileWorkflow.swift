@@ -58,7 +58,9 @@ struct FileWorkflow {
             if let edit = edit(replacing: command) {
                 let later = Advice(parts: Array(advice.parts.dropFirst(index + 1))).commands
                 let isAppliedLater = later.contains { applying($0, afterEdit: true) != nil }
-                let next: Advice = isAppliedLater ? "" : ", then run: \(slipway: "apply \(words: fileOptions)")"
+                // `set` names the whole change. After any other edit, the user should see the plan first.
+                let consent = ClusterCall(command)?.verb == "set" && isReviewed ? ["--yes"] : []
+                let next: Advice = isAppliedLater ? "" : ", then run: \(slipway: "apply \(words: fileOptions + consent)")"
                 parts += [.text(edit)] + next.parts
                 hasEdit = true
                 continue
@@ -66,7 +68,15 @@ struct FileWorkflow {
             command.words = applying(command, afterEdit: hasEdit) ?? fillingInFiles(command.words)
             parts.append(.command(command))
         }
-        return Advice(parts: parts)
+        return Advice(parts: hasEdit ? parts : Self.withoutRepetition(parts))
+    }
+
+    /// Ends the advice at its first command if the second and last one has become the same.
+    private static func withoutRepetition(_ parts: [Advice.Part]) -> [Advice.Part] {
+        let commands = Advice(parts: parts).commands
+        guard commands.count == 2, commands[0].words == commands[1].words else { return parts }
+        guard let first = parts.firstIndex(of: .command(commands[0])) else { return parts }
+        return Array(parts[...first])
     }
 
     private var fileOptions: [String] { files.flatMap { ["-f", $0] } }
@@ -81,7 +91,9 @@ struct FileWorkflow {
         switch call.verb {
         case "set":
             let changes = call.arguments.map(Self.change(for:))
-            return "in \(title), \(changes.joined(separator: " and "))"
+            // The last file overrides the others.
+            let file = files.count > 1 ? files[files.count - 1].shellWord : title
+            return "in \(file), \(changes.joined(separator: " and "))"
         case "edit":
             return command.field.map { "change \(Self.path(of: $0)) in \(title)" } ?? "edit \(title)"
         case "upgrade" where namesRelease:

@@ -60,7 +60,7 @@ struct Apply: AsyncParsableCommand {
         } catch {
             throw SlipwayError(
                 .notFound, doing: "reading the plan \(file)", cause: error.readMessage,
-                hint: "create one with: \(slipway: "plan cluster NAME --out FILE")")
+                hint: "for a spec, add -f: \(slipway: "apply -f FILE"); to save a plan: \(slipway: "plan cluster NAME --out FILE")")
         }
         let planned = try PlanFile.decode(Data(data), from: file)
         let changes = try SpecChange.all(from: planned.stored, to: planned.desired)

@@ -20,18 +20,25 @@ struct MissingCluster {
         var hints: [Advice] = [
             known.isEmpty ? "the store has none at all (is --state right?)" : "the store has: \(known.joined(separator: ", "))"
         ]
-        let elsewhere = await context.otherStores?.clusters(besides: context.store) ?? []
-        let meant = Suggestion.nearest(to: name, among: known + elsewhere.map(\.name))
-        if let meant, !hasSpec {
-            let store = known.contains(meant) ? nil : elsewhere.first { $0.name == meant }?.store
-            hints.append("did you mean \(meant)\(store.map { ", with \(command: "--state \($0)")" }, after: "")?")
-        }
+        let correction = hasSpec ? nil : await correction(among: known)
+        if let correction { hints.append(correction) }
         if hasSpec { hints.append("to create it: \(slipway: "create cluster -f FILE"), or add --create to plan or update") }
         // A store that was lost as a whole leaves no trace, so an empty one may be that.
-        if await wasInStore() || known.isEmpty && meant == nil || hasSpec {
+        if await wasInStore() || known.isEmpty && correction == nil || hasSpec {
             hints.append("if its state was lost: \(slipway: "update cluster \(name) --recover")")
         }
         return error(cause, hints.joined(separator: "; "))
+    }
+
+    /// Returns the question that names a cluster with a similar name, in this store or another.
+    func correction(among known: [String]) async -> Advice? {
+        let elsewhere = await context.otherStores?.clusters(besides: context.store) ?? []
+        let others = (known + elsewhere.map(\.name)).filter { $0 != name }
+        guard let meant = Suggestion.nearest(to: name, among: others) else { return nil }
+        guard !known.contains(meant), let store = elsewhere.first(where: { $0.name == meant })?.store else {
+            return "did you mean \(meant)?"
+        }
+        return "did you mean \(meant), with \(command: "--state \(store)")?"
     }
 
     private func wasInStore() async -> Bool {

@@ -1,4 +1,5 @@
 public import ClusterModel
+import HostFiles
 public import StateStore
 import Synchronization
 
@@ -42,7 +43,13 @@ struct Namesakes {
     /// Whether one was created from the command's own store, which has lost its state.
     var isLostHere = false
 
-    var options: Advice { stores.map { "\(command: "--state \($0)")" }.joined(separator: " or ") }
+    var options: Advice { stores.map(Self.option(naming:)).joined(separator: " or ") }
+
+    /// A cloud's tags keep a store's path when its folder is moved, and the store may be on another computer.
+    private static func option(naming store: String) -> Advice {
+        guard store.hasPrefix("/"), !FileSystem().exists(store) else { return "\(command: "--state \(store)")" }
+        return "--state with the present place of \(store.shellWord), which isn't on this computer or was moved"
+    }
 }
 
 extension OperationContext {

@@ -1,5 +1,6 @@
 import ClusterModel
 import Crypto
+import HostFiles
 import StateStore
 import Synchronization
 
@@ -94,7 +95,9 @@ extension OperationContext {
         guard let origin = try? await store.notes(of: state).origin else { return }
         origins.record(origin, for: state.desired)
         guard !origin.describes(state.desired), origin.digest(of: before) != origin.digest(of: state.desired) else { return }
-        let files = origin.paths.isEmpty ? "a file" : origin.paths.map(\.shellWord).joined(separator: " and ")
+        // The files may have been moved, or be on another computer.
+        let names = origin.paths.map { FileSystem().exists($0) ? $0 : String($0.split(separator: "/").last ?? "") }
+        let files = names.isEmpty ? "a file" : names.map(\.shellWord).joined(separator: " and ")
         say("warning: cluster \(state.name) is applied from \(files); make this change there too, or the next apply -f will undo it")
     }
 }

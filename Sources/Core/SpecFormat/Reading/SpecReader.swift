@@ -106,6 +106,8 @@ struct SpecReader {
         var seen: [String: SourceMark?] = [:]
         for (name, key, node) in pairs {
             let path = entry.path.field(name)
+            // `get spec -o json` prints this record, and every command reads it from the mirror again.
+            if name == "mirrorVersions", entry.path == FieldPath.assetsSource.parent { continue }
             guard known.contains(name) else {
                 if isSecretFile {
                     // Between braces, a comma turns the rest of the content into a key.

@@ -190,6 +190,9 @@ public enum AWSZone {
     /// Returns three zones that every account has in a region, or nil if there are none: us-west-1 gives each account two of its three.
     public static func usualZones(in region: String) -> [String]? {
         guard isRegion(region), region != "us-west-1" else { return nil }
+        // AWS keeps adding regions, so a list would soon be wrong. Their directions show a typo.
+        let direction = region.split(separator: "-").dropLast().last ?? ""
+        guard direction.wholeMatch(of: /central|(north|south)?(east|west)?/) != nil else { return nil }
         let letters = ["ap-northeast-1": "acd", "ca-central-1": "abd", "cn-north-1": "abd"][region] ?? "abc"
         return letters.map { "\(region)\($0)" }
     }

@@ -45,6 +45,10 @@ public struct DeleteCluster: Sendable {
                     if yes, let objection { throw objection }
                 } catch var error as SlipwayError where error.code == .notFound {
                     if deletingBackups, let result = try await removeBackups(ofDeleted: name, uid: uid, yes: yes) { return result }
+                    let known = (try? await context.store.clusters()) ?? []
+                    if let correction = await MissingCluster(name: name, context: context).correction(among: known) {
+                        error.hint = "\(correction)\(error.hint, after: " If not, ")"
+                    }
                     if let stored, let uid {
                         (error.cause, error.hint) = (
                             "no cluster has the uid \(uid)", "the stored cluster has the uid \(stored.uid) and was left alone"

@@ -93,7 +93,9 @@ public struct ValidateCluster: Sendable {
                 let resume = work.commandFinishingRoll(after: unfinished?.kind)
                 if let unfinished {
                     let isSavedPlan = unfinished.kind == CommandKind.apply(planDigest: nil).name
-                    report = report.after(unfinished: unfinished.command, isSavedPlan: isSavedPlan, resume: resume)
+                    let isFromFile = unfinished.command == "apply" && !isSavedPlan
+                    let next: Advice? = isFromFile ? "\(slipway: "reconcile cluster \(name) --yes")" : resume
+                    report = report.after(unfinished: unfinished.command, isSavedPlan: isSavedPlan, resume: next)
                 }
                 if let resume { report = report.finishingRoll(with: resume) }
             }
