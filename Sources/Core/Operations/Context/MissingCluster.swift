@@ -20,11 +20,12 @@ struct MissingCluster {
         var hints: [Advice] = [
             known.isEmpty ? "the store has none at all (is --state right?)" : "the store has: \(known.joined(separator: ", "))"
         ]
-        let correction = hasSpec ? nil : await correction(among: known)
+        let correction = await correction(among: known)
         if let correction { hints.append(correction) }
         if hasSpec { hints.append("to create it: \(slipway: "create cluster -f FILE"), or add --create to plan or update") }
         // A store that was lost as a whole leaves no trace, so an empty one may be that.
-        if await wasInStore() || known.isEmpty && correction == nil || hasSpec {
+        let mayBeLost = correction == nil && (known.isEmpty || hasSpec)
+        if await wasInStore() || mayBeLost {
             hints.append("if its state was lost: \(slipway: "update cluster \(name) --recover")")
         }
         return error(cause, hints.joined(separator: "; "))
