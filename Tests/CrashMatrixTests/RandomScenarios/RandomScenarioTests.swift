@@ -16,7 +16,7 @@ import Testing
         370_856_301, 622_952_286, 622_952_342, 622_952_425, 700_000_090, 700_000_144, 800_000_028,
     ]
     /// Rare scenarios that depend on the seed's own shape of application.
-    private static let rareSeedsWithShape = [306, 308, 873]
+    private static let rareSeedsWithShape = [275, 306, 308, 873]
 
     /// `$SLIPWAY_TEST_LIFE=SEED` replays one scenario and prints its log. `FIRST-LAST` runs a range of seeds.
     @Test func updateRecoversFromAnyRandomScenario() async throws {
