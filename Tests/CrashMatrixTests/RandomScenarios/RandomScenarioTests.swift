@@ -41,7 +41,7 @@ import Testing
                     // Another workload would move the kills of a rare scenario to other steps.
                     let shape = Self.rareSeeds.contains(seed) ? nil : WorkloadShape.allCases[seed / 2 % WorkloadShape.allCases.count]
                     var scenario = RandomScenario(seed: seed, shape: shape, on: harness)
-                    let problems = try await scenario.live(acts: Self.acts)
+                    let problems = try await scenario.live(acts: Self.acts) + (harness.simulator.monitor?.violations ?? [])
                     guard !problems.isEmpty || wanted?.count == 1 else { return "" }
                     return "seed \(seed):\n  \((scenario.log + problems.map { "WRONG: \($0)" }).joined(separator: "\n  "))"
                 }
