@@ -40,7 +40,9 @@ def same_as_helm(cluster: Cluster) -> None:
     passwords = set()
     for values, change in [(first, "install the Helm release"), (second, ".spec.strategy.type"), (first, f"Cart {charts.namespace}/ours")]:
         charts.write(helmReleases=[charts.entry(values)])
+        before = charts.objects("ours"), charts.revisions()
         assert charts.run("plan", "--out", "saved.plan").says(change)
+        assert (charts.objects("ours"), charts.revisions()) == before, "the plan has changed the cluster"
         # The plan has the chart and the values.
         (cluster.home / "shop").rename(cluster.home / "away")
         charts.run("apply", "saved.plan", "--yes")

@@ -38,6 +38,7 @@ public enum SlipwayMain {
         // Don't die in the middle of a write when the reader closes the pipe, as in `slipway get ... | head`.
         signal(SIGPIPE, SIG_IGN)
         var commandEnvironment = commandEnvironment
+        commandEnvironment.startFiltering()
         commandEnvironment.console.invocation = Invocation(arguments)
         if JSONLines.isRequested(by: arguments) { commandEnvironment.console.json = JSONLines() }
         if JSONLines.isOutputFormat(of: arguments) { commandEnvironment.console.specJSON = JSONLines() }

@@ -129,7 +129,7 @@ public struct Engine: Sendable {
             clock.emit(.stepSkipped, step: step, message: "interrupted", duration: run.now().timeIntervalSince(start))
             return .left(step)
         } catch {
-            let error = SlipwayError(wrapping: error, doing: step.action.name.rawValue).at(step.address)
+            let error = run.secretFilter.hiding(SlipwayError(wrapping: error, doing: step.action.name.rawValue).at(step.address))
             clock.emit(
                 .stepFailed, step: step, message: error.cause, duration: run.now().timeIntervalSince(start),
                 isOfStalePlan: error.isStalePlan)

@@ -29,7 +29,7 @@ final class RunClock: Sendable {
             duration: duration, outcome: outcome, message: message, done: done.withLock { $0 }, total: total,
             remaining: pace.withLock { $0.remaining(at: now) })
         event.isOfStalePlan = isOfStalePlan
-        sink(event)
+        sink(run.secretFilter.hiding(event))
     }
 
     func finished(_ step: Step, after duration: Double, outcome: StepOutcome) {

@@ -13,47 +13,27 @@ extension Redactor {
 
     /// Redacts each string of a JSON document separately, so the result is still valid and its numbers keep their precision.
     public func redact(json: [UInt8], fixed: Set<String> = []) throws -> [UInt8] {
-        let decoder = JSONDecoder()
         let encoder = JSONEncoder()
         encoder.outputFormatting = .withoutEscapingSlashes
-        // The documents of a large cluster repeat the same strings for each machine.
-        var cache: [String: String] = [:]
+        // The documents of a large cluster repeat the same keys and values for each machine.
+        var cache: [Bool: [String: String]] = [:]
         var result: [UInt8] = []
         var position = 0
         var previous = ""
-        for range in Self.stringLiterals(in: json) {
-            let text = try decoder.decode(String.self, from: Data(json[range]))
+        for literal in JSONStringLiteral.all(in: json) {
+            let (range, text) = (literal.range, literal.text)
             let separator = json[position..<range.lowerBound]
             let isMemberValue = separator.elementsEqual(":".utf8) || separator.elementsEqual(" : ".utf8)
             let isSecret = isMemberValue && !Self.publicNames.contains(previous) && patterns.isSecret(name: previous, value: text)
             let word = isMemberValue && fixed.contains(previous) ? text.prefix { $0 != "/" } : ""
             let rest = String(text.dropFirst(word.count))
-            let redacted = isSecret ? Self.marker : word + (cache[rest] ?? redact(rest))
-            if !isSecret, word.isEmpty { cache[text] = redacted }
+            let shown = cache[literal.isKey]?[rest] ?? (literal.isKey ? redactOwnValues(rest) : redact(rest))
+            cache[literal.isKey, default: [:]][rest] = shown
+            let redacted = isSecret ? Self.marker : word + shown
             result += separator
             if redacted == text { result += json[range] } else { result += try encoder.encode(redacted) }
             (position, previous) = (range.upperBound, text)
         }
         return result + json[position...]
-    }
-
-    /// Returns the ranges of the string literals, including their quotation marks.
-    private static func stringLiterals(in json: [UInt8]) -> [Range<Int>] {
-        let (quote, backslash) = (UInt8(ascii: "\""), UInt8(ascii: "\\"))
-        var ranges: [Range<Int>] = []
-        var start: Int?
-        var index = 0
-        while index < json.count {
-            if json[index] == backslash {
-                index += 1
-            } else if json[index] == quote, let opening = start {
-                ranges.append(opening..<index + 1)
-                start = nil
-            } else if json[index] == quote {
-                start = index
-            }
-            index += 1
-        }
-        return ranges
     }
 }

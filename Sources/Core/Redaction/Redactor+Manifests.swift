@@ -32,6 +32,15 @@ extension Redactor {
     }
 }
 
+extension JSONValue {
+    /// The texts in a Kubernetes object's `SafeFields`.
+    public var publicTexts: Set<String> {
+        var filter = ManifestFilter()
+        _ = filter.object(self)
+        return filter.kept
+    }
+}
+
 /// Reduces Kubernetes objects to their safe fields, and collects what it keeps and what it leaves out.
 private struct ManifestFilter {
     private(set) var kept: Set<String> = []

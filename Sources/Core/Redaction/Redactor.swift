@@ -6,12 +6,17 @@ public struct Redactor: Sendable {
     public static let marker = "[redacted]"
 
     let patterns: SecretPatterns
+    /// The secrets that the command has seen. `known` has the values that only shared text leaves out.
+    private let filter: SecretFilter?
     private var known = KnownValues()
 
     /// Names that are shared anyway. A manifest or setting that repeats one, as a user name perhaps, doesn't hide it elsewhere.
     private var publicNames = Data()
 
-    public init() throws { patterns = try SecretPatterns() }
+    public init(filter: SecretFilter? = nil) throws {
+        patterns = try SecretPatterns()
+        self.filter = filter
+    }
 
     /// Removes this value from now on, wherever it appears.
     public mutating func add(_ secret: Secret) { known.insert(secret) }
@@ -35,7 +40,13 @@ public struct Redactor: Sendable {
     }
 
     public func redact(_ text: String) -> String {
+        guard let filter else { return redactOwnValues(text) }
+        return redactOwnValues(filter.hidingKnownValues(in: text, with: Self.marker)).withoutURLSecrets
+    }
+
+    /// Leaves out the filter, whose short values may equal a key of a JSON document.
+    func redactOwnValues(_ text: String) -> String {
         // Known values go first. A pattern might replace only part of one, and the rest would no longer match.
-        patterns.redact(known.redact(text))
+        patterns.redact(known.replacing(in: text, with: Self.marker))
     }
 }

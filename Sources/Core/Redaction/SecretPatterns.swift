@@ -76,6 +76,8 @@ struct SecretPatterns: Sendable {
             // Kubelet logs the whole spec of a container that fails to start.
             try Rule(#"EnvVar\{Name:[^,\n]*+,Value:(?!,ValueFrom:)(.+?),ValueFrom:"#),
             try Rule(#",Command:(\[.*?\]),WorkingDir:"#),
+            // The runtime quotes a command that it can't find, which may be a value of a release that has left the spec.
+            try Rule(#"exec: \\*+"(?!/)(.+?)\\*+": "#),
             // A password in a URL. The second form allows a slash, but excludes `host:443/image@digest`.
             try Rule(#"://[^\s/:"\[]*+:(?:([^\s/"]+)|(?!\d++[/,])([^\s"@]{1,256}+))@"#),
             try Rule(#"://([\w-]{20,}+)@"#),

@@ -38,7 +38,8 @@ public struct RehearseCluster: Sendable {
             var desired = try (spec ?? state.desired).merged(with: state.desired)
             desired.spec.kubernetesVersion = try await version(desired)
             let known = try secrets.map { try ClusterSecrets(decoding: $0) }
-            desired = try await desired.versioningSecretFiles(with: known).renderingManifests(with: known, stored: nil)
+            desired = try await desired.versioningSecretFiles(with: known).renderingManifests(
+                with: known, stored: nil, filter: context.run.secretFilter)
             let content = try DesiredContent(desired: desired, state: state, secretsVersion: known?.versionID)
             plan = try Planner.converge(
                 PlanningInput(

@@ -20,9 +20,6 @@ public struct CloudTokenSecret: Sendable {
     /// Returns the item of a container's `env` that holds the token.
     func variable(_ variable: String) -> String { "{name: \(variable), valueFrom: {secretKeyRef: {name: \(name), key: \(Self.key)}}}" }
 
-    /// Returns the token in each form that an error from the API could quote.
-    public static func texts(of token: Secret) -> Set<String> { [token.revealText(), encoded(token)] }
-
     /// Returns whether the Secret in the cluster has this token.
     public static func holds(_ token: Secret, _ live: JSONValue?) -> Bool { live?["data"]?[key]?.text == encoded(token) }
 

@@ -27,6 +27,21 @@ extension ClusterSecrets {
         static func key(_ authority: CAName) -> String { "\(authority.rawValue)-ca.key" }
     }
 
+    public enum PartKind: Sendable {
+        case key, login, notSecret
+        /// A secret file, or the objects of a stored entry.
+        case content
+    }
+
+    /// Returns what a part holds. A part with an unknown name counts as secret content.
+    public static func kind(ofPart name: String) -> PartKind {
+        if name.hasPrefix(Part.registryLogin) { return .login }
+        if [Part.id, Part.encryptionNumber, Part.generation, Part.rotation].contains(name) || name.hasSuffix("-ca.crt") {
+            return .notSecret
+        }
+        return name.hasSuffix(".key") || name.hasPrefix(Part.otherEncryptionKey) || name == Part.hostKeySeed ? .key : .content
+    }
+
     /// Encodes the secrets as named parts: PEM for certificates and keys, base64 for raw bytes. `init(decoding:)` reads them back.
     public func encoded() -> [String: Secret] {
         var parts: [String: Secret] = [

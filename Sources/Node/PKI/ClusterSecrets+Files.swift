@@ -35,17 +35,6 @@ extension ClusterSecrets {
         return secrets
     }
 
-    /// Replaces the long words of secret files in a log, because a program that can't parse a file may quote it.
-    public func hidingFiles(in log: [String]) -> [String] {
-        let known = Set(files.values.flatMap { Self.longWords(in: $0.revealText()) })
-        return log.map { line in Self.longWords(in: line).filter(known.contains).reduce(line) { $0.replacing($1, with: "<secret>") } }
-    }
-
-    /// Returns the words that could be tokens or keys. PEM delimiters are left out, so that keys are still recognized by them.
-    public static func longWords(in text: String) -> [Substring] {
-        text.split { $0.isWhitespace || "\"'`\\=:,;()[]{}<>".contains($0) }.filter { $0.utf8.count >= 12 && !$0.contains("-----") }
-    }
-
     /// Stored content keeps its version, so an unchanged file is no change. New content gets a keyed digest, so a preview and a later run
     /// agree without storing anything.
     fileprivate func version(of content: Secret, preferring first: String) -> String {

@@ -32,7 +32,7 @@ struct BackupClusterCommand: AsyncParsableCommand {
         let console = Console.current
         let backup = try await CommandContext.with(store) { try await BackupCluster($0)(name, keep: keep) }
         console.print(
-            try Render.text("Backup", backup, as: output) {
+            try Render.document("Backup", backup, as: output) {
                 "backup \(backup.id) of cluster \(name), \(GetBackups.size(backup.size)), is in \(backup.places.joined(separator: ", "))\n"
             })
     }

@@ -80,7 +80,7 @@ struct Helm: Sendable {
                 of: arguments, input: Self.yaml(request.values), doing: "rendering the chart", failure: .invalidSpec)
             return String(decoding: bytes, as: UTF8.self)
         } catch var error as SlipwayError {
-            error.cause = Self.withoutExcerpts(error.cause.withoutValues(request.values.scalarTexts.subtracting([request.release])))
+            error.cause = Self.withoutExcerpts(error.cause.withoutRejectedValues)
             throw error
         }
     }

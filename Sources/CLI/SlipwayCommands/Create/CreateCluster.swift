@@ -64,8 +64,8 @@ struct CreateClusterCommand: AsyncParsableCommand {
         try OpenToWorld.check(cluster, allowed: openToWorld)
         if dryRun {
             switch run.output {
-            case .json: console.print(try Render.json(cluster))
-            case .yaml, .table: console.print(SpecEncoder.yaml(cluster))
+            case .json: console.printUnfiltered(try Render.json(cluster))
+            case .yaml, .table: console.printUnfiltered(SpecEncoder.yaml(cluster))
             }
             return
         }

@@ -54,7 +54,7 @@ struct InitCommand: AsyncParsableCommand {
         let console = Console.current
         let cluster = try spec.sample()
         try EvenControlPlane.check(cluster, existing: 0)
-        guard out != "-" else { return console.print(spec.text) }
+        guard out != "-" else { return console.printUnfiltered(spec.text) }
         try write(Array(spec.text.utf8))
         let edit = spec.missingField.map { "fill in \($0), then" } ?? "next"
         let file = out.hasPrefix("-") ? "./\(out)" : out

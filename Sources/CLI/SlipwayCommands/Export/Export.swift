@@ -54,7 +54,7 @@ struct ExportKubeconfig: AsyncParsableCommand {
             guard kubeconfig != "-" else {
                 var entry = try await AdminAccess(context).kubeconfig(name, ttl: adminTTL.duration, for: user)
                 if let plugin { entry.login = plugin }
-                return console.print(try Kubeconfig.adding(entry, to: nil))
+                return console.printUnfiltered(try Kubeconfig.adding(entry, to: nil))
             }
             try await KubeconfigFile(path: kubeconfig ?? KubeconfigFile.current.path, keepsContext: keepContext).export(
                 name, ttl: adminTTL.duration, for: user, plugin: plugin, context: context, console: console)

@@ -27,7 +27,8 @@ struct ExportCredential: AsyncParsableCommand {
         let encoder = JSONEncoder()
         encoder.dateEncodingStrategy = .iso8601
         encoder.outputFormatting = .withoutEscapingSlashes
-        console.print(String(decoding: try encoder.encode(ExecCredential(certificate: certificate, key: key)), as: UTF8.self) + "\n")
+        console.printUnfiltered(
+            String(decoding: try encoder.encode(ExecCredential(certificate: certificate, key: key)), as: UTF8.self) + "\n")
     }
 
     /// Returns a kubeconfig login that runs this command. It finds the store and key from any working directory.

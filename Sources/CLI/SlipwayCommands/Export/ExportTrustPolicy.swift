@@ -25,7 +25,7 @@ struct ExportTrustPolicy: AsyncParsableCommand {
         let trust = try await CommandContext.with(store) {
             try await PodRoles($0).trustPolicy(name, namespace: subject.namespace, serviceAccount: subject.name)
         }
-        console.print(try Render.json(trust.policy))
+        console.printUnfiltered(try Render.json(trust.policy))
         guard !trust.hasWebhook else {
             return console.say(
                 """

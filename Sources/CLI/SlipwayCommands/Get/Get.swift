@@ -33,7 +33,7 @@ struct GetOptions: ParsableArguments {
     ) async throws {
         let console = Console.current
         let value = try await CommandContext.with(store) { try await read(Inspect($0)) }
-        console.print(try Render.text(kind, value, as: output) { table(value) })
+        console.print(try Render.document(kind, value, as: output) { table(value) })
     }
 }
 
@@ -148,9 +148,9 @@ struct GetSpec: AsyncParsableCommand {
     func run() async throws {
         let console = Console.current
         let cluster = try await CommandContext.with(store) { try await Inspect($0).spec(name) }
-        guard output != .json else { return console.print(try Render.json(cluster)) }
+        guard output != .json else { return console.printUnfiltered(try Render.json(cluster)) }
         let images = (cluster.spec.images ?? []).map { "  # The cluster keeps the loaded image \($0.name)\n" }
-        console.print(SpecEncoder.yaml(cluster.withoutRecords) + images.joined())
+        console.printUnfiltered(SpecEncoder.yaml(cluster.withoutRecords) + images.joined())
     }
 }
 

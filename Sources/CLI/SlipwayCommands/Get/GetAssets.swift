@@ -84,7 +84,7 @@ struct GetAssets: AsyncParsableCommand {
             throw error
         }
         await source.close()
-        console.print(try Render.text("AssetList", Render.List(items: items), as: output) { table(items) })
+        console.print(try Render.document("AssetList", Render.List(items: items), as: output) { table(items) })
     }
 
     private func items(of source: any ClosableAssetSource, for spec: ClusterSpec?) async throws -> [Item] {

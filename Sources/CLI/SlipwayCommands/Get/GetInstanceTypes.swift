@@ -66,7 +66,7 @@ struct GetInstanceTypes: AsyncParsableCommand {
         let offers = try await infrastructure.cloud.instanceTypes()
         await infrastructure.hosts.close()
         let list = Render.List(items: offers.map { Summary($0, sharesHost: provider.traits.sharesHost) })
-        commandEnvironment.console.print(try Render.text("InstanceTypeList", list, as: output) { Self.table(list.items) })
+        commandEnvironment.console.print(try Render.document("InstanceTypeList", list, as: output) { Self.table(list.items) })
     }
 
     static func table(_ items: [Summary]) -> String {

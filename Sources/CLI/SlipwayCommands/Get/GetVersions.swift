@@ -49,7 +49,7 @@ struct GetVersions: AsyncParsableCommand {
 
     func run() async throws {
         let list = try List(now: Date())
-        Console.current.print(try Render.text("VersionList", list, as: output) { Self.table(list) })
+        Console.current.print(try Render.document("VersionList", list, as: output) { Self.table(list) })
     }
 
     static func table(_ list: List) -> String {

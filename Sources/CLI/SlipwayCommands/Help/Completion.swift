@@ -28,6 +28,6 @@ struct Completion: AsyncParsableCommand {
         guard let known = CompletionShell(rawValue: shell.rawValue) else {
             throw SlipwayError(.bug, doing: "generating the script", cause: "\(shell.rawValue) is not known")
         }
-        Console.current.print(Slipway.completionScript(for: known))
+        Console.current.printUnfiltered(Slipway.completionScript(for: known))
     }
 }

@@ -21,7 +21,7 @@ struct Explain: AsyncParsableCommand {
         let field = try FieldDescription(path: path)
         let width = console.output.textWidth
         let parts = [Self.text(field, indent: 0, width: width)] + field.fields.map { Self.text($0, indent: 2, width: width) }
-        console.print(try Render.text("Field", field, as: output) { parts.joined(separator: "\n\n") })
+        console.print(try Render.document("Field", field, as: output) { parts.joined(separator: "\n\n") })
     }
 
     private static func text(_ field: FieldDescription, indent: Int, width: Int) -> String {

@@ -28,6 +28,6 @@ struct Schema: AsyncParsableCommand {
             case .state: StateJSONSchema.document
             case .journal: StateJSONSchema.journalLine
             }
-        Console.current.print(try Render.json(schema))
+        Console.current.printUnfiltered(try Render.json(schema))
     }
 }

@@ -32,6 +32,6 @@ struct VersionCommand: AsyncParsableCommand {
 
     func run() async throws {
         let details = Details(commit: CommandEnvironment.current.commit)
-        Console.current.print(try Render.text("Version", details, as: output) { details.text })
+        Console.current.print(try Render.document("Version", details, as: output) { details.text })
     }
 }

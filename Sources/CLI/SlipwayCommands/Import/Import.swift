@@ -41,7 +41,8 @@ struct ImportKopsCommand: AsyncParsableCommand {
             let source = sources.joined(separator: ", ")
             return try ImportedCluster(files, source: source, name: name, vpc: vpc)
         }
-        console.print(try Render.text("ImportReport", imported.report, as: output) { imported.yaml })
+        let rendered = try Render.document("ImportReport", imported.report, as: output) { imported.yaml }
+        if output == .table { console.printUnfiltered(rendered.text) } else { console.print(rendered) }
         if output == .table { console.quote(ImportReportText.text(imported.report, page: console.messages)) }
         if strict, !imported.report.lost.isEmpty { throw SilentExit.no }
     }

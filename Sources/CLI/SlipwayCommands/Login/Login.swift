@@ -99,7 +99,7 @@ extension Login {
     fileprivate static func credentials(of user: String, secret kind: String, in file: String?, isNeeded: Bool) throws -> Secret {
         let prefix = Array("\(user):".utf8)
         guard isNeeded else { return Secret(prefix) }
-        if let file { return Secret(prefix + (try PrivateFile.password(at: file).reveal())) }
+        if let file { return Secret(prefix + Console.current.filter.adding(try PrivateFile.password(at: file)).reveal()) }
         guard let typed = try CommandEnvironment.current.promptSecret("\(kind.prefix(1).uppercased())\(kind.dropFirst()): "), !typed.isEmpty
         else {
             throw SlipwayError(

@@ -4,7 +4,7 @@ import Foundation
 import SpecFormat
 
 /// Writes data to standard output and messages to standard error. Each stream has its own `Page`, because often only one is a terminal. All
-/// output passes through here and is sanitized, because text from machines, clouds and files is untrusted.
+/// output passes through here. It loses its secrets, and is sanitized, because text from machines, clouds and files is untrusted.
 struct Console: Sendable {
     /// Writes text without sanitizing it.
     private let write: @Sendable (String) -> Void
@@ -21,6 +21,7 @@ struct Console: Sendable {
     var specJSON: JSONLines?
     /// Completes the commands in messages.
     var invocation = Invocation()
+    var filter = SecretFilter()
 
     init(
         write: @escaping @Sendable (String) -> Void, writeError: @escaping @Sendable (String) -> Void, output: Page, messages: Page,
@@ -42,7 +43,12 @@ struct Console: Sendable {
     }
 
     /// Prints data to standard output.
-    func print(_ text: String) {
+    func print(_ text: String) { printUnfiltered(filter.hiding(text)) }
+
+    func print(_ rendered: Rendered) { printUnfiltered(rendered.text(hiding: filter)) }
+
+    /// Prints a spec, a state or credentials that the user has asked for, and that would be useless with a part missing.
+    func printUnfiltered(_ text: String) {
         write(line(text, output))
         outputs?.reportLostOutput(message)
     }
@@ -57,7 +63,7 @@ struct Console: Sendable {
     }
 
     func say(_ error: SlipwayError) {
-        let error = error.completed(by: invocation)
+        let error = filter.hiding(error).completed(by: invocation)
         let json = json ?? (error.code == .invalidSpec ? specJSON : nil)
         if let json { emit(json.line(error)) } else { quote(ErrorText.text(error, page: messages)) }
     }
@@ -85,7 +91,7 @@ struct Console: Sendable {
 
     /// Writes an already encoded line of JSON to standard error.
     func emit(_ line: String) {
-        writeError(messageLine(line))
+        writeError(self.line(filter.hiding(json: line), messages))
         outputs?.reportLostOutput(message)
     }
 
@@ -98,10 +104,9 @@ struct Console: Sendable {
 
     func showCursor(_ isShown: Bool) { writeError(isShown ? "\u{1B}[?25h" : "\u{1B}[?25l") }
 
-    private func message(_ text: String) -> String { messageLine(json?.line(text) ?? text) }
+    private func message(_ text: String) -> String { json.map { line($0.line(filter.hiding(text)), messages) } ?? messageLine(text) }
 
-    /// Messages end up in the logs of CI systems. Data is printed as it is, because the user has asked for it.
-    private func messageLine(_ text: String) -> String { line(text.withoutURLSecrets, messages) }
+    private func messageLine(_ text: String) -> String { line(filter.hiding(text), messages) }
 
     private func line(_ text: String, _ page: Page) -> String {
         let safe = TerminalText.sanitized(text, styles: page.color)

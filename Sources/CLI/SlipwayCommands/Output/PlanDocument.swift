@@ -21,8 +21,8 @@ struct PlanDocument: Encodable {
         try plan.encode(to: encoder)
     }
 
-    func text(as format: OutputFormat, isVerbose: Bool, page: Page) throws -> String {
-        try Render.text("Plan", self, as: format) {
+    func rendered(as format: OutputFormat, isVerbose: Bool, page: Page) throws -> Rendered {
+        try Render.document("Plan", self, as: format) {
             guard plan.stage == nil else { return PlanOutline(plan: plan, page: page).continuation }
             return steps(isVerbose: isVerbose, page: page) + (plan.hasWork ? store.map { "Store: \($0)\n" } ?? "" : "")
         }

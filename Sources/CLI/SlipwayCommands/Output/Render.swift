@@ -30,12 +30,14 @@ enum Render {
         var items: [Item]
     }
 
-    static func text(_ kind: String, _ value: some Encodable, as format: OutputFormat, table: () -> String) throws -> String {
-        switch format {
-        case .table: table()
-        case .json: try json(Document(kind: kind, content: value))
-        case .yaml: try yaml(Document(kind: kind, content: value))
-        }
+    static func document(_ kind: String, _ value: some Encodable, as format: OutputFormat, table: () -> String) throws -> Rendered {
+        let text =
+            switch format {
+            case .table: table()
+            case .json: try json(Document(kind: kind, content: value))
+            case .yaml: try yaml(Document(kind: kind, content: value))
+            }
+        return Rendered(text: text, format: format)
     }
 
     static func json(_ value: some Encodable) throws -> String {

@@ -62,7 +62,7 @@ struct RehearseClusterCommand: AsyncParsableCommand {
         let (name, spec) = try await SpecFile.target(name: self.name, file: file, console: console)
         if let lose {
             let forecast = try await CommandContext.with(store) { try await RehearseLoss($0)(name, losing: lose) }
-            console.print(try Render.text("LossForecast", forecast, as: output) { LossText(forecast, page: console.output).text })
+            console.print(try Render.document("LossForecast", forecast, as: output) { LossText(forecast, page: console.output).text })
             guard forecast.survives else { throw SilentExit.no }
             return
         }
@@ -71,7 +71,7 @@ struct RehearseClusterCommand: AsyncParsableCommand {
             context.parallelism = parallelism
             let (_, rehearsal) = try await RehearseCluster(context)(name, spec: spec, deleting: delete, seed: seed)
             console.print(
-                try Render.text("Rehearsal", rehearsal, as: output) { RehearsalText(rehearsal: rehearsal, page: console.output).text })
+                try Render.document("Rehearsal", rehearsal, as: output) { RehearsalText(rehearsal: rehearsal, page: console.output).text })
         }
     }
 }

@@ -33,9 +33,6 @@ struct ReportCommand: AsyncParsableCommand {
         var notCollected: [ClusterReport.Omission]
     }
 
-    /// These variables hold the operator's own credentials, which an error message might quote.
-    private static let secretVariables = CommandEnvironment.privateVariables + ["AWS_SECRET_ACCESS_KEY", "AWS_SESSION_TOKEN"]
-
     func validate() throws {
         guard (0...500).contains(maxJournals) else { throw ValidationError("--max-journals must be between 0 and 500") }
         if out == "" || out == "-" { throw ValidationError("--out needs the name of a file") }
@@ -48,16 +45,15 @@ struct ReportCommand: AsyncParsableCommand {
         try file.checkAvailable()
         var limits = CollectReport.Limits()
         limits.journals = maxJournals
-        let credentials = Self.secretVariables.compactMap { commandEnvironment.variable($0) }.map { Secret($0) }
 
         try await CommandContext.with(store) { context in
-            let report = try await CollectReport(context, limits: limits)(name, otherSecrets: credentials)
+            let report = try await CollectReport(context, limits: limits)(name)
             let archive = try ReportArchive(report)
             try file.write(archive.compressed(folder: folder))
 
             for omission in report.omissions { console.say("not collected: \(omission.item): \(omission.reason)") }
             let summary = Summary(path: file.path, files: archive.files.map(\.path), notCollected: report.omissions)
-            console.print(try Render.text("Report", summary, as: output) { file.path })
+            console.print(try Render.document("Report", summary, as: output) { file.path })
             guard !context.interrupt.isRequested else {
                 throw SlipwayError(
                     .tryAgain, at: Address(.cluster, name), doing: "collecting the report",

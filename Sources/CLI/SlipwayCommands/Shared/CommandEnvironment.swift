@@ -51,6 +51,19 @@ struct CommandEnvironment: Sendable {
     /// The variables with secrets that no child process needs, because none opens the store or calls Hetzner.
     static let privateVariables = [passphraseVariable, "HCLOUD_TOKEN"]
 
+    /// Gives a command its own `SecretFilter`, which knows the user's credentials and whatever they type at a hidden prompt.
+    mutating func startFiltering() {
+        let filter = SecretFilter()
+        filter.add(texts: (Self.privateVariables + ["AWS_SECRET_ACCESS_KEY", "AWS_SESSION_TOKEN"]).compactMap(variable))
+        console.filter = filter
+        run.secretFilter = filter
+        promptSecret = { [promptSecret] question in
+            let typed = try promptSecret(question)
+            if let typed { filter.add(Secret(typed)) }
+            return typed
+        }
+    }
+
     /// Removes `privateVariables` from a child process's environment.
     static func forChildProcesses(_ environment: [String: String]) -> [String: String] {
         environment.filter { !privateVariables.contains($0.key) }

@@ -32,6 +32,7 @@ extension Operator {
             throw SlipwayError(
                 .notFound, doing: doing, cause: "there is no file \(path)", hint: "specify a file whose first line is the password")
         }
-        return Secret(Array(TextFile.body(bytes).prefix { $0 != UInt8(ascii: "\n") && $0 != UInt8(ascii: "\r") }))
+        let line = TextFile.body(bytes).prefix { $0 != UInt8(ascii: "\n") && $0 != UInt8(ascii: "\r") }
+        return commandEnvironment.console.filter.adding(Secret(Array(line)))
     }
 }

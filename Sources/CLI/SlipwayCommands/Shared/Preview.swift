@@ -48,8 +48,9 @@ struct Preview: Sendable {
             // Previews go to stdout; with --yes the table goes to stderr.
             let isMessage = isApplied && output == .table
             let page = isMessage ? console.messages : console.output
-            let text = try PlanDocument(plan, action: action, showsLimits: showsLimits).text(as: output, isVerbose: isVerbose, page: page)
-            if isMessage { console.quote(text) } else { console.print(text) }
+            let document = PlanDocument(plan, action: action, showsLimits: showsLimits)
+            let rendered = try document.rendered(as: output, isVerbose: isVerbose, page: page)
+            if isMessage { console.quote(rendered.text) } else { console.print(rendered) }
         } catch {
             console.say("the plan cannot be shown: \(String(describing: error))")
         }

@@ -128,6 +128,7 @@ enum SpecFile {
     /// Prints the spec's warnings and returns the cluster, or throws the spec's errors.
     static func check(_ result: Result<ValidatedSpec, SpecDiagnostics>, console: Console) throws -> Cluster {
         let spec = try result.get()
+        console.filter.add(spec: spec.cluster)
         for warning in spec.warnings { console.say(warning) }
         return spec.cluster
     }

@@ -32,8 +32,10 @@ extension StoreAccess {
 
     /// Returns a passphrase that is read from a file, or prompted for if the file is `-`.
     static func passphrase(in file: String, asking question: String) -> Passphrase {
-        guard file == "-" else { return Passphrase(from: "the file \(file)") { try PrivateFile.passphrase(at: file, isNew: $0) } }
-        return prompted(question, CommandEnvironment.current)
+        guard file != "-" else { return prompted(question, CommandEnvironment.current) }
+        return Passphrase(from: "the file \(file)") { [filter = Console.current.filter] isNew in
+            filter.adding(try PrivateFile.passphrase(at: file, isNew: isNew))
+        }
     }
 
     private static func prompted(_ question: String, _ commandEnvironment: CommandEnvironment) -> Passphrase {

@@ -40,6 +40,7 @@ struct StoreAccess: ParsableArguments {
     func store(at location: String?, successor: SecretsKey.Successor? = nil) throws -> any StateStore {
         var key = try key()
         key.successor = successor
+        key.observer = { [filter = Console.current.filter] in filter.add(parts: $0) }
         return try UserPaths.current.store(location).open(key: key, environment: CommandEnvironment.current.environment)
     }
 

@@ -19,6 +19,6 @@ struct StatePull: AsyncParsableCommand {
     func run() async throws {
         let console = Console.current
         let state = try await CommandContext.with(store) { try await Inspect($0).state(name, serial: serial) }
-        console.print(output == .yaml ? try Render.yaml(state) : try Render.json(state))
+        console.printUnfiltered(output == .yaml ? try Render.yaml(state) : try Render.json(state))
     }
 }

@@ -39,7 +39,8 @@ struct StatusCommand: AsyncParsableCommand {
                 return try await read.watch(cluster, every: interval?.duration ?? .seconds(5)) { try screen.show($0) }
             }
             let status = try await read(cluster)
-            console.print(try Render.text(StatusText.kind, status, as: output) { StatusText(status: status, page: console.output).text })
+            console.print(
+                try Render.document(StatusText.kind, status, as: output) { StatusText(status: status, page: console.output).text })
             if let failure = status.failure { throw failure }
         }
     }

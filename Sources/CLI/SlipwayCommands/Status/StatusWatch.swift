@@ -60,8 +60,8 @@ struct StatusWatch {
         lastContent = content
         let document = Render.Document(kind: StatusText.kind, content: status)
         switch output {
-        case .json: console.print(JSONLines.encoded(document))
-        case .yaml: console.print("---\n" + (try Render.yaml(document)))
+        case .json: console.print(Rendered(text: JSONLines.encoded(document), format: .json))
+        case .yaml: console.print(Rendered(text: "---\n" + (try Render.yaml(document)), format: .yaml))
         case .table: console.print("--- \(status.time.formatted(.iso8601))\n" + StatusText(status: status, page: console.output).text)
         }
         if let failure = status.failure { console.say(failure) }

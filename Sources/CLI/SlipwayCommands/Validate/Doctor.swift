@@ -55,7 +55,8 @@ struct Doctor: AsyncParsableCommand {
         }
         await source.close()
         checks += Self.programs.map { Self.find($0.name, remedy: "\($0.remedy)") }
-        console.print(try Render.text("SetupCheckList", Render.List(items: checks), as: output) { Self.text(checks, page: console.output) })
+        console.print(
+            try Render.document("SetupCheckList", Render.List(items: checks), as: output) { Self.text(checks, page: console.output) })
         if checks.contains(where: { $0.status == .failed }) { throw SilentExit.no }
     }
 

@@ -75,7 +75,7 @@ struct ValidateClusterCommand: AsyncParsableCommand {
                     reminder.record(waitingFor: problem)
                 })
         }
-        console.print(try Render.text("ValidationReport", report, as: output) { ReportText.text(report, page: console.output) })
+        console.print(try Render.document("ValidationReport", report, as: output) { ReportText.text(report, page: console.output) })
         if !report.isHealthy { throw SilentExit.no }
     }
 }
@@ -100,7 +100,7 @@ struct ValidateSpecCommand: AsyncParsableCommand {
         }
         let console = Console.current
         let cluster = try await SpecFile.read(path.map { [$0] } ?? file, console: console)
-        for warning in try await cluster.checkManifests() { console.say("warning: \(warning)") }
+        for warning in try await cluster.checkManifests(filter: console.filter) { console.say("warning: \(warning)") }
         console.say("the spec of cluster \(cluster.name) is valid")
     }
 }
@@ -136,7 +136,7 @@ struct ValidateHostsCommand: AsyncParsableCommand {
             for key in keys { console.say("added \(key.name) (\(key.fingerprint)) to \(key.file)") }
             report = try await CommandContext.with(store) { try await ValidateHosts($0)(cluster) }
         }
-        console.print(try Render.text("HostReport", report, as: output) { HostReportText.text(report) })
+        console.print(try Render.document("HostReport", report, as: output) { HostReportText.text(report) })
         if !report.isReady { throw SilentExit.no }
     }
 }

@@ -27,6 +27,6 @@ struct ValidateBackupCommand: AsyncParsableCommand {
         let report = try await CommandContext.with(store) { context in
             try await ValidateBackup(context, read: { try await server.objects(in: $0) })(name, backup: backup)
         }
-        console.print(try Render.text("BackupReport", report, as: output) { BackupReportText.text(report) })
+        console.print(try Render.document("BackupReport", report, as: output) { BackupReportText.text(report) })
     }
 }

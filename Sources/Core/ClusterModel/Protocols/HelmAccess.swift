@@ -28,7 +28,7 @@ public struct HelmCommand: Sendable {
 public struct HelmFailure: Error, CustomStringConvertible {
     public let message: String
 
-    public init(_ message: String) { self.message = message }
+    public init(_ message: String) { self.message = message.withoutRejectedValues }
 
     public var description: String { "helm failed" }
 }

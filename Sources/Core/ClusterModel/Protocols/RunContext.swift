@@ -1,12 +1,14 @@
 public import struct Foundation.Date
 
-/// The clock, sleep and randomness. Tests replace them to run instantly and deterministically.
+/// What every part of a command shares. Tests replace the clock, sleep and randomness to run instantly and deterministically.
 public struct RunContext: Sendable {
     public var now: @Sendable () -> Date
     /// Throws `CancellationError` when the task is cancelled.
     public var sleep: @Sendable (Duration) async throws -> Void
     /// Returns the given number of random lower-case hexadecimal digits.
     public var randomHex: @Sendable (Int) -> String
+    /// The secrets that the command has seen.
+    public var secretFilter = SecretFilter()
 
     public init(
         now: @escaping @Sendable () -> Date, sleep: @escaping @Sendable (Duration) async throws -> Void,
@@ -18,12 +20,14 @@ public struct RunContext: Sendable {
     }
 
     /// The system's clock and random number generator.
-    public static let live = RunContext(
-        now: { Date() },
-        sleep: { try await Task.sleep(for: $0) },
-        randomHex: { count in
-            String((0..<count).map { _ in "0123456789abcdef".randomElement() ?? "0" })
-        })
+    public static var live: RunContext {
+        RunContext(
+            now: { Date() },
+            sleep: { try await Task.sleep(for: $0) },
+            randomHex: { count in
+                String((0..<count).map { _ in "0123456789abcdef".randomElement() ?? "0" })
+            })
+    }
 
     /// Runs work that only waits or reads, or is otherwise safe to cancel, such as a download. An interrupt cancels it immediately.
     /// - Throws: `CancellationError` after an interrupt, or the error from `work`.

@@ -88,10 +88,11 @@ public struct ClusterDriver: Driver {
             do {
                 return try await applyAddon(
                     step, digest: digest, for: version, resets: resets == true, state: state, cluster: cluster, context: context)
-            } catch let error as SlipwayError {
+            } catch var error as SlipwayError {
                 let entry = state.desired.spec.manifests?.first { $0.name == step.address.name }
-                let earlier = entry?.isStored == true ? try? await renderings() : nil
-                throw error.hidingValues(of: entry, renderings: earlier ?? [], token: cloudToken).pointingToHelm(for: entry)
+                // An application may log any piece of a secret, in any form. The hint has the command that prints the log.
+                if entry != nil { error.log = [] }
+                throw error.pointingToHelm(for: entry)
             }
         case .removeAddon: return try await removeAddon(step, state: try await loadingObjects(state), cluster: cluster, context: context)
         case .deleteKeptObjects:

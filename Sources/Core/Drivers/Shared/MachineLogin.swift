@@ -67,8 +67,7 @@ public struct MachineLogin: Sendable {
         guard let machine, let endpoint = try? await endpoint(machine, state: state) else { return [] }
         let script = UnitLog.script(for: service, lines: 500)
         let result = try? await hosts.run(script, on: endpoint, timeout: .seconds(20))
-        let log = Self.excerpt(of: result?.text.split(separator: "\n").map(String.init) ?? [])
-        return (try? await secretsCache.secrets())?.hidingFiles(in: log) ?? []
+        return Self.excerpt(of: result?.text.split(separator: "\n").map(String.init) ?? [])
     }
 
     /// Returns the error for a service that doesn't work, with the end of its log.

@@ -36,7 +36,7 @@ package struct ClusterClients: Sendable {
     ) async throws -> Observation {
         let observer = Observer(
             cloud: infrastructure.cloud, login: login, api: api, workload: workload, machines: machines,
-            cloudToken: infrastructure.cloudToken, isInside: infrastructure.isInside, inspection: inspection)
+            cloudToken: infrastructure.cloudToken, isInside: infrastructure.isInside, inspection: inspection, filter: run.secretFilter)
         let secrets = try await secretsCache.existing()
         // Only a validation compares objects with their manifests. If they can't be read, the commands that apply them say so.
         let loaded = workload == .health ? try? await objects.loading(into: state) : nil
@@ -46,7 +46,7 @@ package struct ClusterClients: Sendable {
 
     /// Calls `Observer.addingWorkload(to:state:)` with these clients.
     func addingWorkload(to seen: Observation, state: ClusterState) async throws -> Observation {
-        let observer = Observer(cloud: infrastructure.cloud, login: login, api: api)
+        let observer = Observer(cloud: infrastructure.cloud, login: login, api: api, filter: run.secretFilter)
         return try await RunContext.waiting { await observer.addingWorkload(to: seen, state: state) }
     }
 

@@ -19,6 +19,7 @@ package struct Observer: Sendable {
     /// Whether this process is a keeper on the control plane, which leaves the keepers' tokens alone.
     var isInside = false
     var inspection = Inspection()
+    let filter: SecretFilter
 
     /// Limits the work on machines, for a caller that ignores the rest.
     package struct Inspection: Sendable {
@@ -45,8 +46,8 @@ package struct Observer: Sendable {
         return await withChildTasks { tasks in
             let hosts = tasks.start { await allHosts(inCloud, state: located) }
             let cluster = tasks.start { await self.cluster(inCloud, state: located) }
-            return Observation(cloud: inCloud, hosts: await hosts.value, cluster: await cluster.value).withFloatingAddress(of: state)
-                .withEndpoint
+            let seen = Observation(cloud: inCloud, hosts: await hosts.value, cluster: await cluster.value)
+            return filter.hiding(seen.withFloatingAddress(of: state).withEndpoint)
         }
     }
 
@@ -70,7 +71,7 @@ package struct Observer: Sendable {
         } catch {
             whole.cluster = Self.unread(because: error)
         }
-        return whole
+        return filter.hiding(whole)
     }
 
     private static func unread(because error: any Error) -> ClusterObservation {

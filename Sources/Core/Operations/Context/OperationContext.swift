@@ -103,6 +103,7 @@ public struct OperationContext: Sendable {
 
     /// Every command passes its cluster's state through here before it uses it.
     private func didRead(_ state: ClusterState) async throws {
+        run.secretFilter.addPublicNames(from: "state of \(state.name)", in: state)
         if state.isOnlyPlanned {
             try await checkHidesNoCluster(state)
         } else if state.movingTo == nil {

@@ -324,7 +324,7 @@ final class KeptCluster: Sendable {
             outcome = .interrupted
             detail = "interrupted: \(repair.title)"
         } catch {
-            let failure = Self.known(error)
+            let failure = context.run.secretFilter.hiding(Self.known(error))
             history.fail(
                 repair, because: failure.keeperText, isRefusal: failure.code == .refused, lacksCapacity: failure.lacksCapacity, at: now)
             scaler.follow(await session.state)

@@ -32,7 +32,10 @@ struct PlanAnnotator: Sendable {
             plan = try await addingDrift(to: plan)
             plan = try await addingDroppedImages(to: plan)
             plan = try await addingHelmForecast(to: plan)
-            return try await addingObjectForecast(to: plan)
+            plan = try await addingObjectForecast(to: plan)
+            // Warnings quote Helm and the API, and are saved in plan files.
+            plan.warnings = plan.warnings.map { open.context.run.secretFilter.hiding($0) }
+            return plan
         }
     }
 

@@ -9,9 +9,10 @@ extension Cluster {
     /// - Parameters:
     ///   - secrets: nil if they don't exist yet.
     ///   - stored: the cluster's stored spec, if any.
-    package func renderingManifests(with secrets: ClusterSecrets?, stored: Cluster?) async throws -> Cluster {
+    ///   - filter: learns the values and the Secrets' data.
+    package func renderingManifests(with secrets: ClusterSecrets?, stored: Cluster?, filter: SecretFilter) async throws -> Cluster {
         guard !spec.storedManifestVersions.isEmpty else { return self }
-        var rendering = ManifestRendering(self, secrets: secrets, stored: stored?.spec.entries ?? [])
+        var rendering = ManifestRendering(self, secrets: secrets, stored: stored?.spec.entries ?? [], filter: filter)
         var cluster = self
         cluster.spec.replaceEntries(with: try await rendering.result())
         return cluster
@@ -20,11 +21,11 @@ extension Cluster {
     /// Renders the spec's charts as for a new cluster.
     /// - Returns: a warning for each Helm release that can't be rendered, which may only be for lack of a cluster.
     /// - Throws: if another entry can't be rendered, or its objects can't be applied.
-    public func checkManifests() async throws -> [String] {
+    public func checkManifests(filter: SecretFilter) async throws -> [String] {
         var own = self
         own.spec.manifests?.removeAll { $0.isStored && $0.input == nil }
         own.spec.helmReleases?.removeAll { $0.input == nil }
-        return try await own.renderingManifests(with: nil, stored: nil).spec.entries.compactMap { entry in
+        return try await own.renderingManifests(with: nil, stored: nil, filter: filter).spec.entries.compactMap { entry in
             entry.objects?.chart?.renderingProblem.map { "\(entry.name): the chart can't be rendered without a cluster: \($0)" }
         }
     }
@@ -39,12 +40,14 @@ private struct ManifestRendering {
     private let cluster: Cluster
     private let secrets: ClusterSecrets?
     private let stored: [ManifestSpec]
+    private let filter: SecretFilter
     private var entries: [ManifestSpec]
 
-    init(_ cluster: Cluster, secrets: ClusterSecrets?, stored: [ManifestSpec]) {
+    init(_ cluster: Cluster, secrets: ClusterSecrets?, stored: [ManifestSpec], filter: SecretFilter) {
         self.cluster = cluster
         self.secrets = secrets
         self.stored = stored
+        self.filter = filter
         entries = cluster.spec.entries
     }
 
@@ -140,6 +143,7 @@ private struct ManifestRendering {
                 do {
                     let others = kinds.indices.filter { $0 != index }.flatMap { kinds[$0] }
                     let objects = try await objects(of: entries[index], seeing: others, after: previous[index]?.objects)
+                    filter.add(objects)
                     (entries[index].objects, entries[index].settings) = (objects, objects.inputs.settings)
                     kinds[index] = DefinedKind.all(in: objects.outline)
                 } catch let error as SlipwayError {
@@ -162,6 +166,7 @@ private struct ManifestRendering {
             request.namespace = entry.chartNamespace
             request.release = entry.releaseName
             request.values = try ChartPlaceholders.expand(input.values, of: entry.name, in: cluster)
+            filter.add(values: request.values)
             request.kubernetesVersion = "\(cluster.spec.kubernetesVersion ?? SupportedVersions.example)"
             request.apiVersions = DefinedKind.apiVersions(of: kinds)
         }

@@ -17,7 +17,7 @@ extension OperationContext {
         let versioned = cluster.versioningSecretFiles(with: secrets)
         try ClusterSecrets.requireContent(of: versioned.spec.secretFiles, in: secrets)
         let stored = try await store.readState(cluster.name)?.desired
-        let rendered = try await versioned.renderingManifests(with: secrets, stored: stored)
+        let rendered = try await versioned.renderingManifests(with: secrets, stored: stored, filter: run.secretFilter)
         // A preview stores the spec without its objects.
         if secrets == nil, let entry = rendered.spec.entries.first(where: { $0.isStored && $0.secretContent == nil }) {
             throw entry.missingObjects

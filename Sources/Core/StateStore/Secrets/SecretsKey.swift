@@ -1,4 +1,4 @@
-import ClusterModel
+public import ClusterModel
 import HostFiles
 
 /// The keys that open and seal a store's secrets: a key file, a passphrase or a KMS key, plus a successor during rotation.
@@ -12,6 +12,8 @@ public struct SecretsKey: Sendable {
     public var preferred: Kind
     /// The new key during a rotation. It seals everything, regardless of which key opened it.
     public var successor: Successor?
+    /// Receives all secrets that are opened or saved.
+    public var observer: @Sendable ([String: Secret]) -> Void = { _ in }
 
     public enum Kind: Sendable {
         case keyFile
@@ -51,7 +53,9 @@ public struct SecretsKey: Sendable {
     /// Opens the secrets of a cluster. Blocks.
     func open(_ document: SecretsDocument, cluster: String, _ files: FileSystem = .store) throws -> [String: Secret] {
         let (key, place) = try opener(of: document, cluster: cluster, files)
-        return try document.open(with: key, at: place, cluster: cluster)
+        let secrets = try document.open(with: key, at: place, cluster: cluster)
+        observer(secrets)
+        return secrets
     }
 
     /// Opens a document, and seals its secrets again for the same lineage. Blocks.

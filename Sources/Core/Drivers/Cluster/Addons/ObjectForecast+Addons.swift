@@ -96,7 +96,7 @@ extension ObjectForecast {
                 warnings.append(
                     "\(name): outside changes to \(reference.title) will be overwritten: \(result.overwritten.joined(separator: ", "))")
             }
-            guard let refusal = result.refusal?.withoutValues(stored?.hiddenTexts ?? []) else { continue }
+            guard let refusal = result.refusal else { continue }
             if reference.isReplaceable, result.needsRecreation {
                 warnings.append("\(name): \(reference.title) cannot be changed: it is deleted and re-created")
             } else if isCertain, !result.dependsOnOthers, !changingKinds.contains(where: { $0.defines(object) }) {

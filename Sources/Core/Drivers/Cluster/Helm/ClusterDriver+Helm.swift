@@ -60,7 +60,7 @@ extension ClusterDriver {
         if change.takesObjects { options.append("--take-ownership") }
         // The hooks of an installation have run already, and may initialize a database.
         if change.isMove { options.append("--no-hooks") }
-        try await release.runWatching(change.operation, change.chart, options, hiding: change.hiddenTexts, context: context)
+        try await release.runWatching(change.operation, change.chart, options, context: context)
     }
 
     func uninstallRelease(_ step: Step, planned: Int, state: ClusterState, context: StepContext) async throws -> StepOutcome {
@@ -68,9 +68,9 @@ extension ClusterDriver {
         guard let newest = try await release.history().last, newest.isManaged else { return .unchanged }
         try await takeOver(newest, of: release, planned: planned, context: context)
         try await ObjectForecast(uninstalling: release, overrides: overrides).requireSafe(asReviewedIn: step)
-        let values = try await release.content(of: newest).config?.scalarTexts ?? []
+        try await release.hideValues(of: newest)
         try await release.label(newest, [.operation: HelmRevision.Operation.uninstall.label(of: newest.number)])
-        try await release.runWatching(.uninstall, nil, ["--wait"], hiding: values, context: context)
+        try await release.runWatching(.uninstall, nil, ["--wait"], context: context)
         return .changed
     }
 

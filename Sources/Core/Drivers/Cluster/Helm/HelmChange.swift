@@ -19,8 +19,6 @@ package struct HelmChange: Sendable {
     private(set) var replacedBase: HelmRevision?
     /// The live objects of a failed installation that have to be deleted before the next one.
     private(set) var remains: [JSONValue] = []
-    /// The texts that no message may quote.
-    private(set) var hiddenTexts: Set<String>
 
     private let release: HelmRelease
     private let stored: StoredObjects
@@ -39,7 +37,7 @@ package struct HelmChange: Sendable {
         }
         (self.release, self.stored, parser) = (release, stored, HelmObjects(of: release))
         let values = ChartPlaceholders.resolving(stored.inputs.request.values, apiHost: release.state.network?.apiAddress ?? "")
-        (chart, hiddenTexts) = ((files, values), stored.hiddenTexts.subtracting([release.name, release.namespace]))
+        chart = (files, values)
         forecast = ObjectForecast(spec: release.state.desired.spec, overrides: overrides)
         let history = try await release.history()
         let newest = history.last.flatMap { $0.isUninstalled ? nil : $0 }
@@ -52,14 +50,11 @@ package struct HelmChange: Sendable {
             return
         }
         // Old pods and patches still have the earlier values.
-        for revision in history.filter({ $0.isDeployed || $0 == newest }) {
-            hiddenTexts.formUnion(try await release.content(of: revision).config?.scalarTexts ?? [])
-        }
-        hiddenTexts.subtract(stored.outline.flatMap(\.identifyingTexts))
+        for revision in history.filter({ $0.isDeployed || $0 == newest }) { try await release.hideValues(of: revision) }
         guard let (new, again) = try await render(followsOtherChanges: followsOtherChanges) else { return }
         let second = try await parser.objects(of: again)
         let objects = try await parser.objects(of: new)
-        hiddenTexts.formUnion(objects.secretTexts)
+        release.cluster.run.secretFilter.add(texts: objects.secretTexts)
         guard operation == .upgrade, let newest else {
             if let newest { try await findRemains(of: try await parser.objects(of: try await release.content(of: newest)), in: objects) }
             try await compare(objects, second, with: nil, renderings: renderings)
@@ -93,7 +88,7 @@ package struct HelmChange: Sendable {
             let both = try await [1, 2].concurrentMap { [release, operation, chart] _ in try await release.dryRun(operation, chart) }
             return (both[0], both[1])
         } catch let failure as HelmFailure {
-            let message = TerminalText.clean(failure.message.withoutValues(hiddenTexts))
+            let message = TerminalText.clean(failure.message)
             guard !failure.message.contains("cluster unreachable") else {
                 throw SlipwayError(.unreachable, doing: "running helm", cause: message, hint: "run the same command again")
             }
@@ -211,6 +206,6 @@ package struct HelmChange: Sendable {
             try await release.cluster.access.rejection(of: object, patch: patch).map { "\(object.objectTitle): \($0)" }
         }.compactMap(\.self)
         guard !reasons.isEmpty else { return }
-        forecast.rejection = SlipwayError(rejecting: reasons.map { $0.withoutValues(hiddenTexts) })
+        forecast.rejection = SlipwayError(rejecting: reasons)
     }
 }

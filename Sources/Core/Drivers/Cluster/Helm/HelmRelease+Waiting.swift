@@ -5,17 +5,15 @@ import Foundation
 /// Helm says nothing while it waits, and afterwards only that it gave up.
 extension HelmRelease {
     /// Runs Helm, and reports what keeps the release from becoming ready. An interrupt stops Helm, as it ends every other wait.
-    /// - Parameter values: the texts that no message may quote.
     func runWatching(
-        _ operation: HelmRevision.Operation, _ chart: (files: [String: Data], values: JSONValue)?, _ options: [String],
-        hiding values: Set<String>, context: StepContext
+        _ operation: HelmRevision.Operation, _ chart: (files: [String: Data], values: JSONValue)?, _ options: [String], context: StepContext
     ) async throws {
         let doing = "helm \(operation.rawValue)"
         context.progress("waiting for \(doing)")
         do {
             try await withThrowingTaskGroup(of: Void.self) { group in
                 group.addTask { try await run(operation, chart, options) }
-                group.addTask { try await watch(doing, hiding: values, context: context) }
+                group.addTask { try await watch(doing, context: context) }
                 defer { group.cancelAll() }
                 try await group.next()
             }
@@ -26,14 +24,14 @@ extension HelmRelease {
                 .failed, doing: "running \(doing)", cause: failure.message + reason,
                 hint: "\(command: "\(state.kubectl) get pods,jobs --namespace \(namespace)")"
             ).explainingCrash(among: pods, state: state)
-            error.cause = TerminalText.clean(error.cause.withoutValues(values))
+            error.cause = TerminalText.clean(error.cause)
             error.hint = error.hint.map { "\($0); then run the same command again, or undo the change in the spec" }
             throw error
         }
     }
 
     /// Never returns. Throws once the API has been unreachable for the release's timeout, because Helm may wait for it forever.
-    private func watch(_ doing: String, hiding values: Set<String>, context: StepContext) async throws {
+    private func watch(_ doing: String, context: StepContext) async throws {
         let lines = ProgressOnChange(context.progress)
         var lastResponse = context.run.now()
         while true {
@@ -41,7 +39,7 @@ extension HelmRelease {
             do {
                 let reason = try await obstacle(among: try await unreadyPods())
                 lastResponse = context.run.now()
-                if let reason { lines.report("waiting for \(doing): \(TerminalText.clean(reason.withoutValues(values)))") }
+                if let reason { lines.report("waiting for \(doing): \(TerminalText.clean(reason))") }
             } catch var error as SlipwayError {
                 lines.report("waiting for \(doing): \(error.cause)")
                 guard error.code == .unreachable, context.run.now().timeIntervalSince(lastResponse) > Double(timeout.value) else {

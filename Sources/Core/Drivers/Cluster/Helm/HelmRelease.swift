@@ -55,6 +55,11 @@ package struct HelmRelease: Sendable {
 
     func content(of revision: HelmRevision) async throws -> Content { try decode(Content.self, try await json(of: revision)) }
 
+    /// Teaches the filter a revision's values, which the spec may no longer have.
+    func hideValues(of revision: HelmRevision) async throws {
+        cluster.run.secretFilter.add(values: try await content(of: revision).config ?? .null)
+    }
+
     /// A nil value removes the label.
     func label(_ revision: HelmRevision, _ labels: [HelmRevision.Label: String?]) async throws {
         let members = Dictionary(uniqueKeysWithValues: labels.map { ($0.key.rawValue, $0.value.map(JSONValue.string) ?? .null) })

@@ -50,7 +50,8 @@ extension RestoreCluster {
         desired.metadata.name = name
         if desired.spec.cloud.hosts?.firewall == nil { desired.spec.cloud.hosts?.firewall = true }
         desired = desired.versioningSecretFiles(with: original.secrets)
-        desired = try await desired.renderingManifests(with: original.secrets, stored: original.record.desired)
+        desired = try await desired.renderingManifests(
+            with: original.secrets, stored: original.record.desired, filter: context.run.secretFilter)
         // Two clusters cannot share a DNS name, so the original keeps it.
         if let dnsName = desired.spec.cloud.settings.dnsName, dnsName == original.record.desired.spec.cloud.settings.dnsName {
             desired.spec.cloud = desired.spec.cloud.withoutCustomAPIName

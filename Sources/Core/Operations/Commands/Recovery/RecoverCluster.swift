@@ -465,7 +465,7 @@ public struct RecoverCluster: Sendable {
     private func say(_ lines: [Advice], log session: any StateSession) async {
         for line in lines { context.say(line) }
         guard let log = try? await session.runLog(RunID.text("recover", at: context.run.now())) else { return }
-        for line in lines { log.append(RunEvent(saying: line, at: context.run.now())) }
+        for line in lines { log.append(RunEvent(saying: context.run.secretFilter.hiding(line), at: context.run.now())) }
         await log.close()
     }
 }

@@ -1,4 +1,4 @@
-public import ClusterModel
+import ClusterModel
 import Foundation
 import PKI
 import Planning
@@ -27,12 +27,10 @@ public struct CollectReport: Sendable {
         self.limits = limits
     }
 
-    /// - Parameter otherSecrets: Values to redact besides the cluster's own, such as the operator's credentials.
     /// - Throws: The store's error, if it has neither a readable state nor a run log for the cluster.
-    public func callAsFunction(_ name: String, otherSecrets: [Secret] = []) async throws -> ClusterReport {
+    public func callAsFunction(_ name: String) async throws -> ClusterReport {
         var report = ClusterReport(cluster: name, time: context.run.now())
-        var redactor = try Redactor()
-        for secret in otherSecrets { redactor.add(secret) }
+        var redactor = try Redactor(filter: context.run.secretFilter)
 
         var state: ClusterState?
         do {
@@ -42,7 +40,7 @@ public struct CollectReport: Sendable {
             report.omissions.append(.init("spec, state, validation and journals", error: error))
         }
         let secrets = await readSecrets(for: &report)
-        if let secrets { redactor.add(secrets) }
+        if let secrets { context.run.secretFilter.add(parts: secrets.encoded()) }
 
         if let state {
             // This comes first, because the redactor learns the values of the user's manifests and settings here.

@@ -53,7 +53,7 @@ public struct ValidateCluster: Sendable {
             if rules.hasNetworkFault { observation.cluster.names = nil }
             let known = try await clients.secretsCache.existing()
             let desired = try await (spec ?? state.desired).merged(with: state.desired).versioningSecretFiles(with: known)
-                .renderingManifests(with: known, stored: state.desired)
+                .renderingManifests(with: known, stored: state.desired, filter: context.run.secretFilter)
             let content = try DesiredContent(desired: desired, state: state, secretsVersion: known?.versionID, digests: context.digests)
             let notes = try await context.store.notes(of: state)
             let changes = SpecDiff.differences(old: notes.appliedSpec ?? state.desired, new: desired)

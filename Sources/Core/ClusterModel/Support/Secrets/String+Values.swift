@@ -1,44 +1,33 @@
 import Foundation
 
 extension String {
-    /// Returns another program's message without the values that it quotes. Any value may be a password, whatever its key is called.
-    ///
-    /// Values are removed where Kubernetes and Go print them, which also covers those that a chart has derived. `values` are removed
-    /// wherever else they appear.
+    /// A message of Kubernetes or Helm without the values that it rejects. This also covers values that no filter knows, because a chart
+    /// has derived them.
+    public var withoutRejectedValues: String {
+        let end = firstMatch(of: /expected [a-z ()]+(, got )/)?.1.startIndex ?? endIndex
+        return String(self[..<end]).withoutGoValues
+    }
+
+    /// Returns a response of the API without the values of the request.
     public func withoutValues(_ values: Set<String>) -> String {
+        var known = KnownValues()
+        for value in values { known.insert(Secret(value)) }
+        return known.replacing(in: withoutRejectedValues, with: SecretFilter.marker)
+    }
+
+    /// The text without the values that follow the phrases of Kubernetes' validation, and without Go's maps.
+    var withoutGoValues: String {
         var text = self
-        if let match = text.firstMatch(of: /expected [a-z ()]+(, got )/) { text = String(text[..<match.1.startIndex]) }
         for marker in ["Invalid value: ", "Unsupported value: ", "Duplicate value: ", "Not found: ", "map["] {
             var (done, rest) = ("", text[...])
             while let range = rest.range(of: marker) {
                 let start = marker == "map[" ? range.lowerBound : range.upperBound
-                done += rest[..<start] + Self.placeholder
+                done += rest[..<start] + SecretFilter.marker
                 rest = rest[start...].droppingGoValue
             }
             text = done + rest
         }
-        // Shorter texts are parts of too many words and numbers.
-        let quoted = values.filter { $0.utf8.count >= 4 }.flatMap(\.quotedForms).filter { text.range(of: $0) != nil }
-        // The longest go first, because they may contain the others.
-        return quoted.sorted { ($0.utf8.count, $0) > ($1.utf8.count, $1) }.reduce(text) { $0.hiding($1) }
-    }
-
-    private static let placeholder = "<secret>"
-
-    private var quotedForms: [String] {
-        let lines = split(whereSeparator: \.isNewline).map { $0.trimmingCharacters(in: .whitespaces) }.filter { $0.utf8.count >= 8 }
-        return [
-            self, uppercased(), lowercased(), Data(utf8).base64EncodedString(), replacing("\\", with: "\\\\").replacing("\"", with: "\\\""),
-        ] + lines
-    }
-
-    /// A short value is hidden only as a whole word.
-    private func hiding(_ value: String) -> String {
-        func isInWord(_ character: Character?) -> Bool { character.map { $0.isLetter || $0.isNumber } ?? false }
-        let parts = components(separatedBy: value)
-        return parts.dropFirst().reduce(parts.first ?? "") { text, next in
-            text + (value.utf8.count < 8 && (isInWord(text.last) || isInWord(next.first)) ? value : Self.placeholder) + next
-        }
+        return text
     }
 }
 

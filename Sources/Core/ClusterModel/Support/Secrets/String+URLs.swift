@@ -13,7 +13,7 @@ extension Substring {
         guard let end = lastIndex(of: "@") else { return String(self) }
         // An @ after a valid host is a part of the path, as before an image's digest. A password may have an unescaped / or ?.
         let startsWithHost = prefixMatch(of: /[^:@\/?]*(:\d+)?[\/?]/) != nil
-        return startsWithHost ? String(self) : "<secret>" + self[end...]
+        return startsWithHost ? String(self) : SecretFilter.marker + self[end...]
     }
 }
 
@@ -21,6 +21,6 @@ extension String {
     fileprivate var withoutQuery: String {
         guard let start = firstIndex(of: "?"), index(after: start) < endIndex else { return self }
         let punctuation = reversed().prefix { ",;:.)".contains($0) }.reversed()
-        return self[...start] + "<secret>" + String(punctuation)
+        return self[...start] + SecretFilter.marker + String(punctuation)
     }
 }
