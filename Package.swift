@@ -172,7 +172,7 @@ let package = Package(
         tests("SSH", ["Bootstrap", "HostsCloud", crypto, subprocess], exclude: ["security_key_agent.py"]),
         tests(
             "AWSCloud", ["AWSAPI", "AWSRequests", "Bootstrap", "PKI", "SpecFormat", crypto, subprocess, systemPackage],
-            exclude: ["account.py", "company.py", "controller.py", "key_pair.py", "pod_role.py", "volume.py", "zones.py"]),
+            exclude: ["account.py", "company.py", "controller.py", "key_pair.py", "neighbors.py", "pod_role.py", "volume.py", "zones.py"]),
         tests("HetznerCloud", [subprocess, systemPackage]),
         tests("LocalCloud", ["Bootstrap", "HostFiles", subprocess]),
         tests("HostsCloud", ["Bootstrap", "Templates", subprocess, systemPackage]),

@@ -70,6 +70,11 @@ struct Account: Sendable {
         try await script("controller.py", [cluster]).split(separator: "\n").map { String($0) }
     }
 
+    /// Returns the lines that `neighbors.py` prints.
+    func attemptsOnNeighbors(of cluster: ClusterIdentity, as role: String) async throws -> [String] {
+        try await script("neighbors.py", [cluster.name, cluster.uid, role]).split(separator: "\n").map { String($0) }
+    }
+
     /// Returns the lines that `pod_role.py` prints.
     func podRole(_ arguments: [String]) async throws -> [String] {
         try await script("pod_role.py", arguments).split(separator: "\n").map { String($0) }

@@ -47,7 +47,8 @@ extension AWSCloud {
     private func policySizeProblems(_ cluster: Cluster) throws -> [String] {
         // A new cluster has no uid yet, and only its length matters.
         let identity = ClusterIdentity(name: cluster.name, uid: String(repeating: "0", count: 8))
-        let size = try RolePermissions.size(for: DesiredAWSNetwork(cluster.spec), cluster: identity, region: aws.region)
+        let desired = try DesiredAWSNetwork(cluster.spec)
+        let size = try RolePermissions.size(of: desired.permitted + desired.nodePermissions, cluster: identity, region: aws.region)
         guard size > RolePermissions.sizeLimit else { return [] }
         return [
             "the control plane's role needs policies of \(size) characters, and IAM allows \(RolePermissions.sizeLimit) "

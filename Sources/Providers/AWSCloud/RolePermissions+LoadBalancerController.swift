@@ -12,18 +12,19 @@ extension RolePermissions {
         let unrestricted: [String] = [
             "acm:DescribeCertificate", "acm:ListCertificates", "cognito-idp:DescribeUserPoolClient", "ec2:CreateSecurityGroup",
             "ec2:GetSecurityGroupsForVpc", "elasticloadbalancing:Describe*",
-            // IAM lists no resource or condition key for SetWebAcl. AWS's own policies allow both of these without a condition.
-            "elasticloadbalancing:SetRulePriorities", "elasticloadbalancing:SetWebAcl",
+            // IAM can't limit these by a load balancer's tags.
+            "elasticloadbalancing:SetWebAcl",
             "wafv2:AssociateWebACL", "wafv2:DisassociateWebACL", "wafv2:GetWebACL*", "wafv2:ListWebACLs",
         ]
-        return [
+        // AWS's own policies allow SetRulePriorities without a condition, so IAM may lack the rules' tags. Every controller sets the first.
+        let marks: JSONValue = [
+            "aws:ResourceTag/elbv2.k8s.aws/cluster": .string(cluster.name), "aws:ResourceTag/\(Tag.clusterUID)": .string(cluster.uid),
+        ]
+        let notOfOthers: JSONValue = ["StringEqualsIfExists": marks]
+        return taggingOnCreation + [
             allow(unrestricted + described.map { "ec2:Describe\($0)" }),
-            allow(
-                ["elasticloadbalancing:CreateLoadBalancer", "elasticloadbalancing:CreateTargetGroup"],
-                where: tagged("RequestTag", for: cluster)),
-            // Allow these tags only on creation, so that it can't claim existing resources.
-            allow(["ec2:CreateTags"], where: ["StringEquals": ["ec2:CreateAction": "CreateSecurityGroup"]]),
-            allow(["elasticloadbalancing:AddTags"], where: ["Null": ["elasticloadbalancing:CreateAction": "false"]]),
+            allow(createActions, where: tagged("RequestTag", for: cluster)),
+            allow(["elasticloadbalancing:SetRulePriorities"], where: notOfOthers),
             allow(
                 modifyActions + ["ec2:CreateTags", "ec2:DeleteTags"],
                 on: ["\(arn):ec2:*:*:security-group/*", "\(arn):elasticloadbalancing:*:*:*"], where: tagged("ResourceTag", for: cluster)),

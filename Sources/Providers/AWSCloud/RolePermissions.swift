@@ -10,7 +10,6 @@ enum RolePermissions {
 
     /// Returns the JSON policy document for a permission.
     static func document(for permission: String, cluster: ClusterIdentity, region: String) throws -> String {
-        let own: JSONValue = ["StringEquals": ["aws:ResourceTag/\(AWSTags.kubernetesClusterKey(cluster.name))": "owned"]]
         let backups = "\(DesiredAWSNetwork.backups):"
         let arn = "arn:\(partition(region))"
         let allowed: [JSONValue]
@@ -21,7 +20,7 @@ enum RolePermissions {
         } else {
             allowed =
                 try keeperStatements(permission, cluster: cluster, arn: arn)
-                ?? statements(permission, cluster: cluster.name, own: own, arn: arn)
+                ?? statements(permission, cluster: cluster, region: region, arn: arn)
         }
         let policy: JSONValue = ["Version": "2012-10-17", "Statement": .array(allowed)]
         let encoder = JSONEncoder()
@@ -39,21 +38,22 @@ enum RolePermissions {
     /// IAM's limit on the total size of a role's inline policies, in characters.
     static let sizeLimit = 10_240
 
-    /// Returns the total size of the control plane role's inline policies.
-    static func size(for desired: DesiredAWSNetwork, cluster: ClusterIdentity, region: String) throws -> Int {
-        try (desired.permitted + desired.nodePermissions).map { try document(for: $0, cluster: cluster, region: region).count }.reduce(0, +)
+    /// Returns the total size of the permissions' policies.
+    static func size(of permissions: [String], cluster: ClusterIdentity, region: String) throws -> Int {
+        try permissions.map { try document(for: $0, cluster: cluster, region: region).count }.reduce(0, +)
     }
 
-    private static func statements(_ addon: String, cluster: String, own: JSONValue, arn: String) -> [JSONValue] {
-        let made: JSONValue = ["StringEquals": ["aws:RequestTag/\(AWSTags.kubernetesClusterKey(cluster))": "owned"]]
+    private static func statements(_ addon: String, cluster: ClusterIdentity, region: String, arn: String) -> [JSONValue] {
+        let key = AWSTags.kubernetesClusterKey(cluster.name)
+        // The add-ons tag what they create only with the cluster's name, which a cluster in another region may have too.
+        let own: JSONValue = equal(["aws:ResourceTag/\(key)": "owned", "aws:RequestedRegion": region])
+        let made: JSONValue = equal(["aws:RequestTag/\(key)": "owned"])
+        // A namesake's API load balancer and security groups have its uid.
+        let notOfNamesake: JSONValue = ["StringEqualsIfExists": ["aws:ResourceTag/\(Tag.clusterUID)": .string(cluster.uid)]]
         return switch addon {
         case "load-balancer":
-            [
-                allow(describeActions + createActions),
-                // Allow tagging only when a group is created, so that existing resources can't be tagged as the cluster's.
-                allow(["ec2:CreateTags"], where: ["StringEquals": ["ec2:CreateAction": "CreateSecurityGroup"]]),
-                allow(modifyActions, where: own),
-            ]
+            [allow(describeActions + ["ec2:CreateSecurityGroup"]), allow(createActions, where: made)] + taggingOnCreation
+                + [allow(modifyActions, where: own.merging(notOfNamesake))]
         case "storage":
             [
                 allow(describeVolumeActions),
@@ -111,11 +111,12 @@ enum RolePermissions {
     private static let describeVolumeActions = [
         "AvailabilityZones", "Instances", "InstanceTypes", "Snapshots", "Tags", "Volumes", "VolumesModifications", "VolumeStatus",
     ].map { "ec2:Describe\($0)" }
-    private static let createActions =
-        ["ec2:CreateSecurityGroup"]
-        + ["AddTags", "CreateListener", "CreateLoadBalancer", "CreateTargetGroup", "DeleteListener", "ModifyListener"].map {
-            "elasticloadbalancing:\($0)"
-        }
+    static let createActions = ["elasticloadbalancing:CreateLoadBalancer", "elasticloadbalancing:CreateTargetGroup"]
+    /// A role that could tag an existing resource could make it its own, and so undo the conditions of all its policies.
+    static let taggingOnCreation: [JSONValue] = [
+        allow(["ec2:CreateTags"], where: equal(["ec2:CreateAction": "CreateSecurityGroup"])),
+        allow(["elasticloadbalancing:AddTags"], where: ["Null": ["elasticloadbalancing:CreateAction": "false"]]),
+    ]
     /// Applies only to the cluster's own resources. A list of the actions on load balancers would take a tenth of a role's size limit.
     static let modifyActions = [
         "ec2:AuthorizeSecurityGroupIngress", "ec2:DeleteSecurityGroup", "ec2:RevokeSecurityGroupIngress", "elasticloadbalancing:*",

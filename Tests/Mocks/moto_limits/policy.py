@@ -158,13 +158,14 @@ def named(call):
     elif call.name in ("CreateRoute", "ReplaceRoute"):
         # Not what the route leads to.
         values = [call.params.get("RouteTableId")]
+    values += [pair.get("RuleArn") for pair in call.params.get("RulePriorities", [])]
     names = [name for value in values for name in listed(value) if isinstance(name, str)]
     if call.service == "ec2":
         ids = filter(None, (re.fullmatch(r"([a-z]+)-[0-9a-f]{8,}", name) for name in names))
         return [(regional(call, f"{KINDS.get(id[1], id[1])}/{id[0]}"), call.ec2.tags.get(id[0], {})) for id in ids]
     if call.service != "elasticloadbalancing":
         return []
-    if classic := call.params.get("LoadBalancerName"):
+    if classic := call.params.get("LoadBalancerName") or next(iter(call.params.get("LoadBalancerNames", [])), None):
         there = elb_backends[call.account][call.response.region].load_balancers.get(classic)
         return [(regional(call, f"loadbalancer/{classic}"), there.tags if there else {})]
     tags = call.elb.tagging_service.get_tag_dict_for_resource
