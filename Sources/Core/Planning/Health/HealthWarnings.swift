@@ -34,7 +34,7 @@ public struct HealthWarnings: Sendable {
 
     public var all: [ValidationReport.Warning] {
         let groups: [[Warning?]] = [
-            unfinished, pendingRolls, [reboots], budgets, pendingObjects, strandedVolumes, [podRoles], edits, webhooks,
+            unfinished, pendingRolls, [reboots], budgets, pendingObjects, exposedServices, strandedVolumes, [podRoles], edits, webhooks,
             [dnsSpread, podPolicy, backups, evenControlPlane, zones, release, ownClock],
         ]
         return groups.joined().compactMap(\.self)
@@ -116,6 +116,18 @@ public struct HealthWarnings: Sendable {
             + services.compactMap { $0["metadata"] }.map {
                 pending("load balancer of Service", "service", "\($0["namespace"]?.text ?? "")/\($0["name"]?.text ?? "")")
             }
+    }
+
+    private var exposedServices: [Warning] {
+        guard state.desired.spec.cloud.aws?.isPrivate == false else { return [] }
+        return (probes.api?.loadBalancers ?? []).compactMap(ExposedService.init).map { service in
+            let ports = service.nodePorts.map(String.init).joined(separator: ", ")
+            let command: ShellCommand = "\(state.kubectl) edit service --namespace \(service.namespace) \(service.name)"
+            return warning(
+                .exposedService,
+                "the Service \(service.namespace)/\(service.name) is internal, but open to the internet at each worker's port \(ports)",
+                "set its loadBalancerSourceRanges to the VPC's range: \(command: command)")
+        }
     }
 
     private var strandedVolumes: [Warning] {

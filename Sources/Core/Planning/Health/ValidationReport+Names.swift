@@ -21,6 +21,7 @@ extension ValidationReport.Warning {
         case removedHost = "removed-host"
         case openPorts = "open-ports"
         case lostImage = "lost-image"
+        case exposedService = "exposed-service"
 
         public var description: String { rawValue }
     }
