@@ -18,4 +18,23 @@ import Testing
         #expect(binding["subjects"]?.elements.first?["name"]?.text == name)
         #expect(binding["metadata"]?["name"]?.text == "slipway:person:\(part)")
     }
+
+    @Test func namespacesGetRoleBindingsAndNothingElse() throws {
+        var access = AccessSpec(people: [UserSpec(name: "ana", role: .admin, namespaces: ["shop", "123"])])
+        access.groups = [
+            UserSpec(name: "web", role: .edit, namespaces: ["shop"]), UserSpec(name: "qa", role: .edit, namespaces: ["shop", "qa"]),
+            UserSpec(name: "ops", role: .edit),
+        ]
+        let network = NetworkSpec(podCIDR: SpecDefaults.podCIDR, serviceCIDR: SpecDefaults.serviceCIDR)
+        let input = AddonInput(version: SupportedVersions.example, network: network, workers: 1, resolvesOutside: true)
+        let bindings = try #require(Addon.people(access)).objects(input).map { binding in
+            let fields = [binding["kind"], binding["metadata"]?["namespace"], binding["roleRef"]?["name"]]
+            return (fields + (binding["subjects"]?.elements ?? []).map { $0["name"] }).compactMap { $0?.text }.joined(separator: " ")
+        }
+        let expected: Set<String> = [
+            "RoleBinding shop admin ana", "RoleBinding 123 admin ana", "ClusterRoleBinding edit oidc:ops", "RoleBinding qa edit oidc:qa",
+            "RoleBinding shop edit oidc:web oidc:qa",
+        ]
+        #expect(Set(bindings) == expected)
+    }
 }

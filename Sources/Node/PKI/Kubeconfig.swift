@@ -41,6 +41,7 @@ public enum Kubeconfig {
             document.update(.contexts, named: context) { body in
                 body["cluster"] = .text(owned.entry)
                 body["user"] = .text(owned.entry)
+                if body["namespace"] == nil, let namespace = entry.namespace { body["namespace"] = .text(namespace) }
             }
             if !keepsContext { document.currentContext = context }
         }

@@ -17,6 +17,8 @@ public struct KubeconfigEntry: Sendable {
     /// PEM of the certificate authority that the server's certificate is checked against.
     public var authority: String
     public var login: Login
+    /// The namespace for a context that has none. Nil leaves it to kubectl.
+    public var namespace: String?
     /// The name to verify the server's certificate by. Nil for the host of `url`.
     public var serverName: String?
 

@@ -41,6 +41,8 @@ struct ExportKubeconfig: AsyncParsableCommand {
     @Flag(help: "Leave kubectl's current context as it is.") var keepContext = false
     @OptionGroup(title: StoreOptions.title) var store: StoreOptions
 
+    private static let longLifetime = Seconds(7 * 24 * 3600)
+
     mutating func validate() throws {
         if oidc, person != nil { throw ValidationError("--as and --oidc can't be used together") }
         if oidc, authPlugin { throw ValidationError("--auth-plugin can't be used with --oidc, where users log in at the issuer") }
@@ -50,6 +52,9 @@ struct ExportKubeconfig: AsyncParsableCommand {
         let console = Console.current
         let user: AdminAccess.User = oidc ? .issuer : person.map { .person($0) } ?? .administrator
         let plugin = authPlugin ? try ExportCredential.login(name, person: person, store: store) : nil
+        if user == .administrator, !authPlugin, adminTTL.value > Self.longLifetime.value {
+            console.say("warning: only a rotation of the cluster's CAs can revoke this certificate; --auth-plugin renews short ones")
+        }
         try await CommandContext.with(store) { context in
             guard kubeconfig != "-" else {
                 var entry = try await AdminAccess(context).kubeconfig(name, ttl: adminTTL.duration, for: user)

@@ -7,9 +7,12 @@ public struct UserSpec: Codable, Sendable, Hashable {
     /// The name that the API and its audit log use.
     public var name: String
     public var role: Role
+    /// The namespaces in which the role applies. Nil means the whole cluster.
+    public var namespaces: [String]?
 
-    public init(name: String, role: Role = .view) {
+    public init(name: String, role: Role = .view, namespaces: [String]? = nil) {
         self.name = name
         self.role = role
+        self.namespaces = namespaces
     }
 }

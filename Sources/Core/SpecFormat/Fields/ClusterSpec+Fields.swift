@@ -206,11 +206,11 @@ extension AccessSpec {
         SpecField("sshPublicKeys", \.sshPublicKeys, .lines, "A key that may log in to the machines, in authorized_keys form."),
         SpecField(
             "people", listOf: \.people, blank: UserSpec(name: ""), UserSpec.fields(of: "person", "ana"), name: \.name,
-            summary: { $0.role.rawValue },
+            summary: { $0.summary },
             example: "{name: ana, role: edit}", without: nil),
         SpecField(
             "groups", listOf: \.groups, blank: UserSpec(name: ""), UserSpec.fields(of: "group", "developers"), name: \.name,
-            summary: { $0.role.rawValue }, example: "{name: developers, role: edit}", without: nil),
+            summary: { $0.summary }, example: "{name: developers, role: edit}", without: nil),
         SpecField(
             "oidc", \.oidc, blank: OIDCSpec(issuer: "", clientID: ""), OIDCSpec.fields,
             example: "{issuer: https://login.example.com, clientID: kubernetes}"),
@@ -218,10 +218,13 @@ extension AccessSpec {
 }
 
 extension UserSpec {
+    fileprivate var summary: String { role.rawValue + (namespaces.map { " in \($0.joined(separator: ", "))" } ?? "") }
+
     fileprivate static func fields(of kind: String, _ example: Advice) -> [SpecField<UserSpec>] {
         [
             SpecField("name", \.name, .text, required: "name: \(example)", "The \(kind), as the API's audit log shows it."),
-            SpecField("role", \.role, .choice("role"), "What they may do in all namespaces. Default: \(UserSpec(name: "").role.rawValue)."),
+            SpecField("role", \.role, .choice("role"), "What they may do. Default: \(UserSpec(name: "").role.rawValue)."),
+            SpecField("namespaces", \.namespaces, .lines, "The namespaces in which the role applies. Absent: the whole cluster."),
         ]
     }
 }

@@ -14,6 +14,22 @@ extension SpecRules {
             } else if !seen.insert(user.name).inserted {
                 error(path, "\(TerminalText.quoted(user.name)) is named twice", "name each user once")
             }
+            checkNamespaces(of: user, at: FieldPath.people.index(index))
+        }
+    }
+
+    private mutating func checkNamespaces(of user: UserSpec, at entry: FieldPath) {
+        guard let namespaces = user.namespaces else { return }
+        let path = entry.field("namespaces")
+        if namespaces.isEmpty { error(path, "the list is empty", "name a namespace, or remove the field to allow the whole cluster") }
+        var seen: Set<String> = []
+        for (index, name) in namespaces.enumerated() {
+            error(path.index(index), SpecName.problem(name, what: "a namespace", maximum: 63))
+            if !seen.insert(name).inserted {
+                error(path.index(index), "\(TerminalText.quoted(name)) is named twice", "name each namespace once")
+            } else if name == "kube-system", user.role != .view {
+                warning(path.index(index), "a user who can edit kube-system can become the cluster's admin", "use role: view")
+            }
         }
     }
 
@@ -38,6 +54,7 @@ extension SpecRules {
             } else if !seen.insert(group.name).inserted {
                 error(path, "\(TerminalText.quoted(group.name)) is named twice", "name each group once")
             }
+            checkNamespaces(of: group, at: FieldPath.groups.index(index))
         }
         guard let oidc = spec.access.oidc else {
             if !seen.isEmpty { error(.groups, "groups require an OIDC issuer", "configure one in access.oidc, or list users") }

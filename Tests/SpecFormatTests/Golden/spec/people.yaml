@@ -12,3 +12,5 @@ spec:
       - {name: o'brien@example.com}
       - {name: ana@example.com, role: viewer}
       - {role: admin}
+      - {name: ben, role: edit, namespaces: []}
+      - {name: eve, role: edit, namespaces: [shop, Shop, shop, kube-system]}

@@ -77,7 +77,7 @@ extension ClusterDriver {
         for object in own where isPrerequisite(object) {
             try await apply(object, replacing: present, state: state, cluster: access, context: context)
         }
-        if let stored = addon.stored { try await createMissingNamespaces(for: objects, of: stored, cluster: cluster) }
+        if addon.stored != nil || name == Addon.usersName { try await createMissingNamespaces(for: objects, of: name, cluster: cluster) }
         if isUsers {
             // Only now do the namespaces exist. A migration must not run for objects that can't follow it.
             await forecast.findRejections(among: objects, ownership: ownership, changingKinds: DefinedKind.all(in: objects))
@@ -209,11 +209,11 @@ extension ClusterDriver {
         }
     }
 
-    /// Creates the namespaces of a stored entry that nothing defines. They belong to no add-on, because several may share one.
-    func createMissingNamespaces(for objects: [JSONValue], of entry: ManifestSpec, cluster: RetryingAccess) async throws {
+    /// Creates the namespaces that the objects need and nothing defines. They belong to no add-on, because several may share one.
+    func createMissingNamespaces(for objects: [JSONValue], of entry: String, cluster: RetryingAccess) async throws {
         let used = Set(objects.compactMap { $0["metadata"]?["namespace"]?.text })
         for name in used.subtracting(AddonOwnership.builtInNamespaces).sorted() {
-            let metadata: JSONValue = ["name": .string(name), "annotations": [AddonOwnership.createdForAnnotation: .string(entry.name)]]
+            let metadata: JSONValue = ["name": .string(name), "annotations": [AddonOwnership.createdForAnnotation: .string(entry)]]
             let namespace: JSONValue = ["apiVersion": "v1", "kind": "Namespace", "metadata": metadata]
             if try await cluster.get(namespace) == nil { try await cluster.apply(namespace) }
         }

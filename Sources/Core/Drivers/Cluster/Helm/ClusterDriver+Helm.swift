@@ -15,7 +15,7 @@ extension ClusterDriver {
         try change.forecast.requireSafe(asReviewedIn: reviewed)
         let inNamespace: JSONValue = ["metadata": ["namespace": .string(release.namespace)]]
         try await createNamespaces(for: [inNamespace], of: entry.name, state: state, cluster: release.cluster.access, context: context)
-        try await createMissingNamespaces(for: [inNamespace], of: entry, cluster: release.cluster)
+        try await createMissingNamespaces(for: [inNamespace], of: entry.name, cluster: release.cluster)
         for object in change.definitions {
             let whole = try entry.objects?.completing(object) ?? object
             try await apply(whole, replacing: [], state: state, cluster: release.cluster.access, context: context)

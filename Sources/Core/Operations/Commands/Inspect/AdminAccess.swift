@@ -55,6 +55,8 @@ public struct AdminAccess: Sendable {
             entry = KubeconfigEntry(
                 identity: state.identity,
                 endpoint: try secrets.adminEndpoint(url: url, ttl: ttl, now: context.run.now(), user: person, groups: []))
+            // kubectl would otherwise use `default`, where the user may have no permissions.
+            entry.namespace = state.desired.spec.access.people?.first { $0.name == person }?.namespaces?.first
         case .issuer:
             guard let oidc = state.desired.spec.access.oidc else {
                 throw SlipwayError(

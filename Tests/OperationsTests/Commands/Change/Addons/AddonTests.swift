@@ -1,6 +1,7 @@
 import Addons
 import ClusterModel
 import Engine
+import PKI
 import Planning
 import SimulatedCloud
 import TestSupport
@@ -329,6 +330,22 @@ import Testing
             try await harness.update(cluster)
             #expect(try await objects(harness).keys.contains { $0.contains("slipway:person") } == false)
             #expect(try await harness.validate() == [:])
+        }
+    }
+
+    @Test func limitingAUserToNamespacesRemovesTheirOtherBindings() async throws {
+        try await Harness.withCluster { harness in
+            var cluster = try await harness.state().desired
+            for namespaces in [nil, ["shop", "blog"], ["blog"]] {
+                cluster.spec.access.people = [UserSpec(name: "ana", role: .edit, namespaces: namespaces)]
+                try await harness.update(cluster)
+                let bindings = try await objects(harness).keys.filter { $0.hasSuffix("slipway:person:ana") }
+                let expected = (namespaces?.map { "RoleBinding/\($0)" } ?? ["ClusterRoleBinding"]).map { "\($0)/slipway:person:ana" }
+                #expect(Set(bindings) == Set(expected))
+            }
+            #expect(try await AdminAccess(harness.context).kubeconfig("demo", ttl: .seconds(60), for: .person("ana")).namespace == "blog")
+            // A namespace holds the user's data, so it outlives the binding that it was created for.
+            #expect(try await objects(harness)["Namespace/shop"] != nil)
         }
     }
 
