@@ -1,5 +1,6 @@
+import Bootstrap
 import ClusterModel
-import Dispatch
+import Foundation
 import Synchronization
 import TestSupport
 import Testing
@@ -16,11 +17,12 @@ private final class MockSudoHosts: HostAccess {
     var gotPassword: [IPv4Address] { sent.withLock { $0 }.sorted() }
     var promptCount: Int { questions.withLock { $0 } }
 
-    func logins(typing password: String?) -> HostLogins {
-        let localUser = Sample.localUser(password: {
+    func logins(typing password: String?, adjust: (inout Operator) -> Void = { _ in }) -> HostLogins {
+        var localUser = Sample.localUser(password: {
             self.questions.withLock { $0 += 1 }
             return password.map { Secret($0) }
         })
+        adjust(&localUser)
         return HostLogins(ssh: self, localUser: localUser)
     }
 
@@ -59,6 +61,27 @@ extension HostLogins {
         #expect(found == expected)
         #expect(hosts.promptCount == 1)
         #expect(hosts.gotPassword == [Sample.address(3), Sample.address(4)])
+    }
+
+    @Test func previewSendsThePasswordOnlyToKnownHosts() async throws {
+        let file = FileManager.default.temporaryDirectory.appendingPathComponent("slipway-known-\(UUID().uuidString)")
+        defer { try? FileManager.default.removeItem(at: file) }
+        let key = "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAI" + String(repeating: "A", count: 43)
+        try Data([1, 2, 3].map { "\(Sample.address($0)) \(key)\n" }.joined().utf8).write(to: file)
+        let listed = try #require(HostKeyRenewal.fingerprint(of: key))
+        let hosts = MockSudoHosts()
+        let logins = hosts.logins(typing: "right") { ($0.sendsPasswordToNewHosts, $0.knownHosts) = (false, [file.path]) }
+        // The key that the spec pins, and the one that the state has.
+        let keys: [(String?, String?)] = [
+            (nil, nil), (listed, nil), ("SHA256:new", nil), (nil, "SHA256:old"), ("SHA256:new", "SHA256:old"), ("SHA256:new", nil),
+        ]
+        for (index, (pinned, claimed)) in keys.enumerated() {
+            var host = Sample.host(index + 1, user: "ana")
+            host.hostKey = pinned
+            _ = try? await logins.root(on: host, claimedKey: claimed, recordedKeys: ["SHA256:old"], timeout: .seconds(1))
+        }
+        #expect(hosts.gotPassword == [1, 2, 4].map(Sample.address))
+        #expect(await logins.hostsWithoutPassword == Set([3, 5, 6].map(Sample.address)))
     }
 
     /// Further attempts could lock the account.

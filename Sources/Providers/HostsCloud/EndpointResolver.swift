@@ -7,6 +7,8 @@ actor EndpointResolver {
         var endpoint: HostEndpoint
         /// Root, if nothing names a user. The local user's name goes first, as with `ssh`, because sshd penalizes each refused login.
         var fallbackUser: String?
+        /// The host's keys according to `known_hosts`, whatever the spec pins.
+        var knownKeys: [String] = []
     }
 
     private struct JumpKey: Hashable {
@@ -78,19 +80,20 @@ actor EndpointResolver {
         }
 
         let hosts = [hostName] + [listedAddress].compactMap { $0.map { "\($0)" } }
-        let pins = try acceptedKeys(of: hosts, port: port, pinned: hop.hostKey, settings: settings, login: &login)
+        let (pins, knownKeys) = try acceptedKeys(of: hosts, port: port, pinned: hop.hostKey, settings: settings, login: &login)
         var endpoint = HostEndpoint(
             machine: listedAddress.map { "\($0)" } ?? hop.address, address: address, port: UInt16(clamping: port), user: user,
             acceptedFingerprints: pins, identity: Secret([]))
         endpoint.personal = login
-        return Resolved(endpoint: endpoint, fallbackUser: isGuessed && user != HostLogin.defaultUser ? HostLogin.defaultUser : nil)
+        let fallbackUser = isGuessed && user != HostLogin.defaultUser ? HostLogin.defaultUser : nil
+        return Resolved(endpoint: endpoint, fallbackUser: fallbackUser, knownKeys: knownKeys)
     }
 
-    /// Returns the fingerprints that a host may present, and records in `login` what becomes of any other key.
+    /// Returns the fingerprints that a host may present and those in `known_hosts`, and records in `login` what becomes of any other key.
     /// - Parameter hosts: The host's name, followed by its address.
     private func acceptedKeys(
         of hosts: [String], port: Int, pinned: String?, settings: SSHSettings?, login: inout UserLogin
-    ) throws -> [String] {
+    ) throws -> (accepted: [String], known: [String]) {
         var names = hosts.map { KnownHosts.name(of: $0, port: port) }
         if let alias = settings?.value("hostkeyalias") { names[0] = alias }
         let own = settings?.files("userknownhostsfile") ?? []
@@ -109,9 +112,11 @@ actor EndpointResolver {
         // A key that is revoked for a host is revoked on all of its ports.
         for entry in files.flatMap({ $0.revocations(for: names + hosts) }) { login.revokedKeys[entry.fingerprint] = entry.file }
         let revoked = login.revokedKeys
-        if let pinned { return revoked[pinned] == nil ? [pinned] : [] }
-
         let entries = files.flatMap { $0.keys(for: names) }
+        var seen: Set<String> = []
+        let known = entries.filter(\.isCheckable).map(\.fingerprint).filter { revoked[$0] == nil && seen.insert($0).inserted }
+        if let pinned { return (revoked[pinned] == nil ? [pinned] : [], known) }
+
         if let entry = entries.first {
             let what = entry.isCheckable ? "a revoked key" : "an entry of type \(entry.kind), which Slipway can't check"
             login.unusableKnownKey = "\(entry.file) knows it by \(what)"
@@ -124,8 +129,7 @@ actor EndpointResolver {
                 UserLogin.KnownHostsEntry(file: $0, name: names[0])
             }
         }
-        var seen: Set<String> = []
-        return entries.filter(\.isCheckable).map(\.fingerprint).filter { revoked[$0] == nil && seen.insert($0).inserted }
+        return (known, known)
     }
 
     /// Resolves a name. All hosts behind a jump host need its name at once, and share one lookup.

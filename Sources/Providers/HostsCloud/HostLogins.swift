@@ -29,6 +29,8 @@ public actor HostLogins {
     private var silences: [LoginKey: (error: SlipwayError, until: ContinuousClock.Instant)] = [:]
     private let asking = WorkQueue()
     private var password: Secret??
+    /// The hosts that asked for the sudo password, and didn't get it because only the spec vouches for them.
+    private(set) var hostsWithoutPassword: Set<IPv4Address> = []
 
     public init(ssh: any HostAccess, localUser: Operator, failureCacheDuration: Duration = .seconds(30)) {
         self.init(ssh: ssh, localUser: localUser, failureCacheDuration: failureCacheDuration, lookup: NameLookup())
@@ -59,7 +61,8 @@ public actor HostLogins {
         let accepted = try await run(":", on: endpoint, fallbackUser: fallbackUser, timeout: timeout).endpoint
         // A concurrent caller may have settled on a user meanwhile.
         if let settled = endpoints[loginKey], settled.fallbackUser == nil { return settled.endpoint }
-        endpoints[loginKey] = EndpointResolver.Resolved(endpoint: accepted)
+        endpoints[loginKey]?.endpoint = accepted
+        endpoints[loginKey]?.fallbackUser = nil
         if accepted.user != fallbackUser { untriedUsers[loginKey] = fallbackUser }
         return accepted
     }
@@ -91,7 +94,8 @@ public actor HostLogins {
     }
 
     /// Returns the host's endpoint, set up to run scripts as root.
-    func root(on host: HostSpec, claimedKey: String?, timeout: Duration) async throws -> HostEndpoint {
+    /// - Parameter recordedKeys: the host keys in the cluster's state.
+    func root(on host: HostSpec, claimedKey: String?, recordedKeys: Set<String> = [], timeout: Duration) async throws -> HostEndpoint {
         let loginKey = LoginKey(host: host, claimedKey: claimedKey)
         if let error = cachedFailure(of: loginKey, timeout: timeout) { throw error }
         var endpoint = try await login(to: host, claimedKey: claimedKey, timeout: timeout)
@@ -99,16 +103,18 @@ public actor HostLogins {
         if sudo[loginKey] == nil {
             let turns = sudoTurns[loginKey] ?? WorkQueue()
             sudoTurns[loginKey] = turns
-            try await turns.run { [endpoint] in try await self.cacheSudo(of: loginKey, on: endpoint, timeout: timeout) }
+            let knownKeys = endpoints[loginKey]?.knownKeys ?? []
+            let isKnown = endpoint.acceptedFingerprints.allSatisfy { recordedKeys.contains($0) || knownKeys.contains($0) }
+            try await turns.run { [endpoint] in try await self.cacheSudo(of: loginKey, on: endpoint, isKnown: isKnown, timeout: timeout) }
         }
         endpoint = endpoints[loginKey]?.endpoint ?? endpoint
         endpoint.personal?.sudo = try sudo[loginKey]?.get()
         return endpoint
     }
 
-    private func cacheSudo(of loginKey: LoginKey, on host: HostEndpoint, timeout: Duration) async throws {
+    private func cacheSudo(of loginKey: LoginKey, on host: HostEndpoint, isKnown: Bool, timeout: Duration) async throws {
         guard sudo[loginKey] == nil else { return }
-        var found = try await findSudo(on: host, at: loginKey.host.address, timeout: timeout)
+        var found = try await findSudo(on: host, at: loginKey.host.address, isKnown: isKnown, timeout: timeout)
         if case .failure = found, let user = untriedUsers[loginKey] {
             var root = host
             root.user = user
@@ -165,7 +171,7 @@ public actor HostLogins {
 
     /// Determines how to become root. A password is sent only if sudo needs one, because it would otherwise reach the script's stdin. It is
     /// verified on its own first.
-    private func findSudo(on host: HostEndpoint, at address: IPv4Address, timeout: Duration) async throws -> Result<
+    private func findSudo(on host: HostEndpoint, at address: IPv4Address, isKnown: Bool, timeout: Duration) async throws -> Result<
         UserLogin.Sudo?, SlipwayError
     > {
         func refusal(_ cause: String, _ hint: Advice) -> Result<UserLogin.Sudo?, SlipwayError> {
@@ -190,6 +196,12 @@ public actor HostLogins {
         // Scripts run without a translation. The second wording is that of sudo-rs.
         guard ["password is required", "authentication is required"].contains(where: { tried.errorText.contains($0) }) else {
             return refusal(tried.errorSummary, rule)
+        }
+        guard isKnown || localUser.sendsPasswordToNewHosts else {
+            hostsWithoutPassword.insert(address)
+            return refusal(
+                "sudo wants a password, and a preview sends it only to hosts whose keys are in the state or in known_hosts",
+                "add the host's key to known_hosts, or run the command with --yes")
         }
         try await asking.run { try await self.askForPassword() }
         guard let password = password.flatMap(\.self) else {

@@ -154,7 +154,12 @@ extension HostsCloud: HostChecking {
             (line.inspection, line.address) = (facts, rules.clusterAddress)
             (line.report.system, line.report.findings) = (facts.lines.first("system"), rules.findings)
         } catch let error as SlipwayError {
-            line.report.findings = [HostReport.Finding(error)]
+            var finding = HostReport.Finding(error)
+            // The run checks the host before it claims it.
+            if await logins.hostsWithoutPassword.contains(line.host.address), Self.isBehindLogin(error) {
+                finding = HostReport.Finding(.warning, finding.check, "it was not checked: \(finding.cause)", remedy: finding.remedy)
+            }
+            line.report.findings = [finding]
         }
         return line
     }

@@ -20,6 +20,8 @@ public actor HostsCloud: CloudWithDefaults {
     var removed: [String: HostInventory.Member]
     /// The host keys that the members were claimed with.
     var claimedKeys: [IPv4Address: String] = [:]
+    /// The keys of the current and the removed hosts, as the state had them when the command began.
+    private let recordedKeys: Set<String>
     /// Each host's latest survey, by login address, as far as `HostTrust` admits it.
     var surveys: [IPv4Address: Result<HostSurvey, SlipwayError>] = [:]
     var isSurveyed = false
@@ -55,6 +57,7 @@ public actor HostsCloud: CloudWithDefaults {
         self.logins = logins
         self.say = say
         members = inventory.members
+        recordedKeys = Set([inventory.members, inventory.removed].flatMap(\.values).compactMap(\.hostKey))
         // Whoever has the address now, only the removed host itself gets a login.
         removed = inventory.removed.mapValues { member in
             var member = member
@@ -91,7 +94,8 @@ public actor HostsCloud: CloudWithDefaults {
     func claimedKey(of host: HostSpec) -> String? { claimedKeys[host.address] }
 
     func root(on host: HostSpec, timeout: Duration) async throws -> HostEndpoint {
-        try await logins.root(on: host, claimedKey: claimedKey(of: host), timeout: min(timeout, Self.responseTimeout))
+        try await logins.root(
+            on: host, claimedKey: claimedKey(of: host), recordedKeys: recordedKeys, timeout: min(timeout, Self.responseTimeout))
     }
 
     /// Runs a script with `templates/host/common.sh` prepended.

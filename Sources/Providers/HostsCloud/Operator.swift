@@ -14,6 +14,9 @@ public struct Operator: Sendable {
     /// Returns the sudo password, or nil if there is no way to get it. Called at most once, and only if a host needs it.
     public var sudoPassword: @Sendable () async throws -> Secret?
 
+    /// If false, a host gets the sudo password only if the state or `known_hosts` has its key. Any spec can name a host and pin its key.
+    public var sendsPasswordToNewHosts = true
+
     /// Nil ignores the user's SSH configuration.
     public var client: SSHClient?
     /// The user's own login on the hosts, which overrides the spec's.
