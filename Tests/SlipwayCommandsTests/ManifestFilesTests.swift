@@ -62,7 +62,7 @@ import Testing
         ("none.yaml", "there is no such file", nil), ("empty", "there is no YAML or JSON file in this folder", nil),
         ("https://example.com/a.yaml", "the URL needs a digest, because the file behind it could change", "#sha256=DIGEST"),
         ("built", "this is a kustomization, but kubectl is not installed", "install kubectl"),
-        ("chart", "this is a chart, but helm is not installed", "install helm"),
+        ("chart", "helm is not installed", "install Helm"),
     ])
     func unreadableSourcesAreExplained(_ path: String, _ cause: String, _ hint: String?) async throws {
         try await with(["empty/x.txt": "", "built/kustomization.yaml": "", "chart/Chart.yaml": "", "chart/values.yaml": ""]) {
@@ -73,7 +73,7 @@ import Testing
     }
 
     private static let path = ProcessInfo.processInfo.environment["PATH"] ?? ""
-    private static let hasKubectl = path.split(separator: ":").contains { FileManager.default.isExecutableFile(atPath: "\($0)/kubectl") }
+    static let hasKubectl = path.split(separator: ":").contains { FileManager.default.isExecutableFile(atPath: "\($0)/kubectl") }
 
     @Test(.enabled(if: hasKubectl, "no kubectl on PATH: run this with make test")) func kustomizationIsBuiltByKubectl() async throws {
         let object = "apiVersion: v1\nkind: ConfigMap\nmetadata:\n  name: web\n"
@@ -92,9 +92,10 @@ import Testing
             (folder) async throws -> Void in
             try ExecutableFile.finish("\(folder)/bin/helm")
             let files = ManifestFiles(folder: folder, environment: ["PATH": "\(folder)/bin"])
-            let call = "template chart \(folder)/chart --include-crds"
-            #expect(try await text(files, "chart") == "called: \"\(call)\"\n")
-            #expect(try await text(files, "chart", for: KubernetesVersion("1.36.3")) == "called: \"\(call) --kube-version 1.36.3\"\n")
+            let call = try await text(files, "chart")
+            #expect(call.wholeMatch(of: /called: "template chart \S+ --skip-schema-validation --include-crds"\n/) != nil, "\(call)")
+            #expect(!call.contains(folder), "Helm gets a copy")
+            #expect(try await text(files, "chart", for: KubernetesVersion("1.36.3")).hasSuffix(" --kube-version 1.36.3\"\n"))
         }
     }
 
@@ -111,12 +112,16 @@ import Testing
         }
     }
 
-    @Test func childProcessesDoNotGetThePassphrase() async throws {
-        try await with(["chart/Chart.yaml": "", "bin/helm": "#!/bin/sh\necho \"seen: ${SLIPWAY_PASSPHRASE-nothing} $OTHER\"\n"]) {
-            (folder) async throws -> Void in
-            try ExecutableFile.finish("\(folder)/bin/helm")
-            let environment = ["PATH": "\(folder)/bin", CommandEnvironment.passphraseVariable: "correct horse", "OTHER": "the rest"]
-            #expect(try await text(ManifestFiles(folder: folder, environment: environment), "chart") == "seen: nothing the rest\n")
+    @Test(arguments: [("helm", "Chart.yaml"), ("kubectl", "kustomization.yaml")])
+    func programsGetNoCredentials(_ program: String, _ file: String) async throws {
+        try await with(["app/\(file)": "", "bin/\(program)": "#!/bin/sh\n/usr/bin/env\n"]) { (folder) async throws -> Void in
+            try ExecutableFile.finish("\(folder)/bin/\(program)")
+            var environment = ["PATH": "\(folder)/bin"]
+            for name in ["SLIPWAY_PASSPHRASE", "AWS_SECRET_ACCESS_KEY", "KUBECONFIG", "SSH_AUTH_SOCK", "GH_TOKEN"] {
+                environment[name] = "planted"
+            }
+            let seen = try await text(ManifestFiles(folder: folder, environment: environment), "app")
+            #expect(seen.contains("PATH=") && !seen.contains("planted"), "\(seen)")
         }
     }
 

@@ -1,3 +1,4 @@
+import Foundation
 import HostFiles
 import Subprocess
 import SystemPackage
@@ -18,7 +19,7 @@ struct FilterProcess: Sendable {
     func run(_ program: String, _ arguments: [String], from input: Descriptor, into output: Descriptor) async throws -> Outcome {
         // The descriptors are passed by number, so they must stay open during the call.
         defer { withExtendedLifetime((input, output)) {} }
-        let environment = path.map { Environment.inherit.updating(["PATH": $0]) } ?? .inherit
+        let environment = Environment.custom(["PATH": path ?? ProcessInfo.processInfo.environment["PATH"] ?? "/usr/bin:/bin"])
         do {
             let result = try await Subprocess.run(
                 .name(program), arguments: Arguments(arguments), environment: environment,

@@ -70,6 +70,7 @@ public final class UnpackedArchives: Sendable {
         try FileManager.default.createDirectory(atPath: staged, withIntermediateDirectories: true)
         let result = try await run(
             .name("tar"), arguments: ["--extract", "--gzip", "--no-same-owner", "--file", archive.path, "--directory", staged],
+            environment: .custom(["PATH": ProcessInfo.processInfo.environment["PATH"] ?? "/usr/bin:/bin"]),
             output: .discarded, error: .string(limit: 1 << 16))
         guard result.terminationStatus == .exited(0) else {
             throw SlipwayError(.failed, doing: doing, cause: "tar ended with \(result.terminationStatus): \(result.standardError)")

@@ -32,7 +32,7 @@ enum Tool {
         }
         let result = try await run(
             .path(FilePath(path)), arguments: Arguments(arguments),
-            environment: environment ?? .inherit.updating(["PATH": folders.joined(separator: ":"), "LC_ALL": "C"]),
+            environment: environment ?? .custom(["PATH": folders.joined(separator: ":"), "LC_ALL": "C"]),
             input: .string(input), output: .string(limit: 16 << 20), error: .string(limit: 1 << 20))
         return Outcome(status: result.terminationStatus, output: result.standardOutput, errorOutput: result.standardError)
     }

@@ -38,6 +38,7 @@ struct RestoreClusterCommand: AsyncParsableCommand {
         name: .shortAndLong, help: ArgumentHelp("A new spec, stored with --yes, or that of the copy. Repeatable.", valueName: "file"),
         completion: .file())
     var file: [String] = []
+    @OptionGroup var strictFiles: StrictFilesOption
     @OptionGroup var run: RunOptions
     @OptionGroup(title: StoreOptions.title) var store: StoreOptions
 

@@ -26,7 +26,7 @@ struct ChartFiles: Sendable {
         return ChartSource(digest: isRemote ? "" : hash.finalize().hexadecimal) { try await copy.render($0, isRelease: $1) }
     }
 
-    /// Returns the chart's files by the paths that `Helm` expects. Helm gets a copy, because it would follow any link out of the folder.
+    /// Returns the chart's files by the paths that `Helm` expects.
     private func local(_ chart: String) throws -> [String: [UInt8]] {
         let sources = SourceFiles(repositoryOf: folder, environment: environment)
         func refusal(_ cause: String, _ hint: Advice? = nil) -> SlipwayError {
@@ -39,33 +39,7 @@ struct ChartFiles: Sendable {
         guard !"\(try sources.resolve("."))/".hasPrefix("\(root)/") else {
             throw refusal("this is the spec's own folder", "give the chart a folder of its own")
         }
-        var files: [String: [UInt8]] = [:]
-        var (folders, seen, size) = ([""], Set([root]), 0)
-        while let below = folders.popLast() {
-            guard let names = try? FileManager.default.contentsOfDirectory(atPath: "\(root)/\(below)") else {
-                throw refusal("its folder \(TerminalText.quoted(below)) cannot be read")
-            }
-            for name in names where name != ".git" {
-                let path = below + name
-                do {
-                    let real = try sources.resolve("\(chart)/\(path)")
-                    if isFolder(real) {
-                        guard seen.insert(real).inserted else { throw refusal("a link leads to this folder a second time") }
-                        folders.append("\(path)/")
-                        continue
-                    }
-                    let bytes = try sources.bytes("\(chart)/\(path)", limit: .spec)
-                    files["\(Helm.folder)/\(path)"] = bytes
-                    size += bytes.count
-                } catch let error as SlipwayError {
-                    throw refusal("\(TerminalText.clean(path)): \(error.cause)", error.hint)
-                }
-                guard size <= ReadLimit.document.bytes else {
-                    throw refusal("this folder has more than \(ReadLimit.document.rawValue) MiB")
-                }
-            }
-        }
-        return files
+        return try ChartFolder(name: chart) { try sources.resolve("\(chart)/\($0)") }.files()
     }
 }
 

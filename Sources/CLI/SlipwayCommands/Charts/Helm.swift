@@ -71,14 +71,18 @@ struct Helm: Sendable {
 
     /// Returns the chart's objects as YAML. The values go through standard input, so that they are in no file or argument.
     func template(_ chart: String, _ request: RenderRequest, options: [String]) async throws -> String {
+        var options = ["--values", "-"] + options
+        options += ["--namespace", request.namespace ?? "default", "--kube-version", request.kubernetesVersion]
+        options += (BuiltInKinds.apiVersions(of: request.kubernetesVersion) + request.apiVersions).map { "--api-versions=\($0)" }
+        let bytes = try await template(chart, as: request.release, options: options, input: Self.yaml(request.values))
+        return String(decoding: bytes, as: UTF8.self)
+    }
+
+    func template(_ chart: String, as release: String, options: [String], input: [UInt8] = []) async throws -> [UInt8] {
         // A chart's schema can refer to any URL or file, which Helm would fetch to validate the values.
-        var arguments = ["template", request.release, chart, "--skip-schema-validation", "--values", "-"] + options
-        arguments += ["--namespace", request.namespace ?? "default", "--kube-version", request.kubernetesVersion]
-        arguments += (BuiltInKinds.apiVersions(of: request.kubernetesVersion) + request.apiVersions).map { "--api-versions=\($0)" }
+        let arguments = ["template", release, chart, "--skip-schema-validation"] + options
         do {
-            let bytes = try await output(
-                of: arguments, input: Self.yaml(request.values), doing: "rendering the chart", failure: .invalidSpec)
-            return String(decoding: bytes, as: UTF8.self)
+            return try await output(of: arguments, input: input, doing: "rendering the chart", failure: .invalidSpec)
         } catch var error as SlipwayError {
             error.cause = Self.withoutExcerpts(error.cause.withoutRejectedValues)
             throw error

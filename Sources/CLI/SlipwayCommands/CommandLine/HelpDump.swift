@@ -13,6 +13,7 @@ struct HelpDump: Decodable {
 
         var kind: String
         var names: [Name]?
+        var isOptional: Bool
         var isRepeating: Bool
         var valueName: String?
         var abstract: String?

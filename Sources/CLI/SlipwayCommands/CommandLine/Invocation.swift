@@ -33,6 +33,18 @@ struct Invocation: Sendable {
     /// The value of `--state`.
     var state: String? { words.value(of: "--state") }
 
+    /// The value of `StrictFilesOption`.
+    var isStrict: Bool { words.contains("--strict-files") }
+
+    /// Whether the command only looks at a spec, which nobody may have reviewed yet. To check new hosts is the purpose of `validate hosts`
+    /// and `doctor`, so they count only with `--strict-files`.
+    var isPreview: Bool {
+        guard !words.contains("--yes"), !words.contains("--recover") else { return false }
+        let path = CommandPath(KopsSynonyms.translate(words)).words
+        if path == ["validate", "hosts"] || path == ["doctor"] { return isStrict }
+        return origins.given != nil || Self.planningVerbs.contains(path.first ?? "")
+    }
+
     /// The command's verb, with its noun if that is a part of a cluster.
     var verb: String? {
         let path = CommandPath(KopsSynonyms.translate(words)).words

@@ -31,6 +31,7 @@ struct CreateClusterCommand: AsyncParsableCommand {
         name: .shortAndLong, help: ArgumentHelp("A spec file, or - for standard input. Repeatable.", valueName: "file"), completion: .file()
     )
     var file: [String] = []
+    @OptionGroup var strictFiles: StrictFilesOption
     @Option(help: ArgumentHelp("The cloud provider: \(CloudProvider.offeredText). Default: local."), completion: NameCompletion.clouds)
     var cloud: String?
     @Option(help: ArgumentHelp("Comma-separated zones for the control plane and the workers.", valueName: "a,b,c")) var zones: String?

@@ -30,6 +30,7 @@ struct DeleteClusterCommand: AsyncParsableCommand {
         help: ArgumentHelp("The cluster's spec. If the state was lost, it lists the hosts. Repeatable.", valueName: "file"),
         completion: .file())
     var file: [String] = []
+    @OptionGroup var strictFiles: StrictFilesOption
     @Option(help: ArgumentHelp("Delete only the cluster with this uid, as shown in an error message.", valueName: "uid")) var uid: String?
     @Flag(help: "Forget machines the cloud doesn't list and unreachable hosts, even if they may still be running.")
     var forgetMachines = false

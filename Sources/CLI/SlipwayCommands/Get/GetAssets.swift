@@ -30,6 +30,7 @@ struct GetAssets: AsyncParsableCommand {
         name: .shortAndLong, help: ArgumentHelp("Use this spec's release, components and add-ons. Repeatable.", valueName: "file"),
         completion: .file())
     var file: [String] = []
+    @OptionGroup var strictFiles: StrictFilesOption
     @Option(help: "Leave out the add-ons of other clouds.") var cloud: OfferedCloud?
     @Option(help: .kubernetesVersion, completion: NameCompletion.releases) var kubernetesVersion: String?
     @Option(help: ArgumentHelp("amd64 or arm64. Default: this machine's.", valueName: "arch")) var arch: Architecture?

@@ -41,6 +41,7 @@ struct RehearseClusterCommand: AsyncParsableCommand {
     @Argument(help: "The cluster's name. Optional with -f.") var name: String?
     @Option(name: .shortAndLong, help: ArgumentHelp("The spec. Default: the stored one. Repeatable.", valueName: "file"))
     var file: [String] = []
+    @OptionGroup var strictFiles: StrictFilesOption
     @Flag(name: .long, help: "Rehearse the delete.") var delete = false
     @Option(help: ArgumentHelp("Rehearse losing a zone, a machine, or any one of them.", valueName: "place")) var lose: String?
     @Option(help: ArgumentHelp("Random seed for durations.", valueName: "n")) var seed: UInt64 = 1

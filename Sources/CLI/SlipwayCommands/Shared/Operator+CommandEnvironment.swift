@@ -12,6 +12,7 @@ extension Operator {
             knownHosts: [home.map { "\($0)/.ssh/known_hosts" }, "/etc/ssh/ssh_known_hosts"].compactMap(\.self),
             readKey: { try PrivateKeyFile.read($0) }, sudoPassword: { try await Self.sudoPassword(commandEnvironment) })
         client = SSHClient(environment: CommandEnvironment.forChildProcesses(commandEnvironment.environment), localName: NSUserName())
+        sendsPasswordToNewHosts = !commandEnvironment.console.invocation.isPreview
         user = commandEnvironment.variable("SLIPWAY_SSH_USER")
         identity = commandEnvironment.variable("SLIPWAY_SSH_IDENTITY")
     }

@@ -28,6 +28,7 @@ struct Apply: AsyncParsableCommand {
         name: .shortAndLong, help: ArgumentHelp("A spec file, or - for standard input. Repeatable.", valueName: "file"), completion: .file()
     )
     var file: [String] = []
+    @OptionGroup var strictFiles: StrictFilesOption
     @Flag(help: "Let the spec open the API or SSH to everyone.") var openToWorld = false
     @OptionGroup var roll: Reconciliation.RollOptions
     @OptionGroup var resets: AddonResets

@@ -34,6 +34,7 @@ struct PlanClusterCommand: AsyncParsableCommand {
     @Argument(help: "The cluster's name. Optional with -f.", completion: NameCompletion.clusters) var name: String?
     @Option(name: .shortAndLong, help: ArgumentHelp("Plan for this spec. Repeatable.", valueName: "file"), completion: .file()) var file:
         [String] = []
+    @OptionGroup var strictFiles: StrictFilesOption
     @Flag(help: "If the store doesn't have the cluster of -f, store its spec and plan its creation.") var create = false
     @Flag(help: "With --create, let the file open the API or SSH to everyone.") var openToWorld = false
     @Flag(help: "Also plan the replacement and upgrade of machines that differ from the spec.") var reconcile = false

@@ -19,6 +19,7 @@ struct ReconcileClusterCommand: AsyncParsableCommand {
     @Argument(help: "The cluster's name. Optional with -f.", completion: NameCompletion.clusters) var name: String?
     @Option(name: .shortAndLong, help: ArgumentHelp("A new spec, stored with --yes. Repeatable.", valueName: "file"), completion: .file())
     var file: [String] = []
+    @OptionGroup var strictFiles: StrictFilesOption
     @Flag(help: "Create the cluster of -f if the store doesn't have it.") var create = false
     @Flag(help: "Let the file open the API or SSH to everyone.") var openToWorld = false
     @OptionGroup var roll: Reconciliation.RollOptions

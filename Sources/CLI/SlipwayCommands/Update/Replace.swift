@@ -11,6 +11,7 @@ struct Replace: AsyncParsableCommand {
         name: .shortAndLong, help: ArgumentHelp("A spec file, or - for standard input. Repeatable.", valueName: "file"), completion: .file()
     )
     var file: [String]
+    @OptionGroup var strictFiles: StrictFilesOption
     @Flag(help: "Let the file open the API or SSH to everyone.") var openToWorld = false
     @OptionGroup(title: StoreOptions.title) var store: StoreOptions
 

@@ -59,6 +59,7 @@ struct RollingUpdateCluster: AsyncParsableCommand {
     @Argument(help: "The cluster's name. Optional with -f.", completion: NameCompletion.clusters) var name: String?
     @Option(name: .shortAndLong, help: ArgumentHelp("A new spec, stored with --yes. Repeatable.", valueName: "file")) var file: [String] =
         []
+    @OptionGroup var strictFiles: StrictFilesOption
     @Flag(help: "Let the file open the API or SSH to everyone.") var openToWorld = false
     @Option(name: .long, help: "Roll only this pool, or control-plane.", completion: NameCompletion.pools) var pool: String?
     @Option(name: .long, help: "Roll only worker, control-plane or bastion machines.") var role: RoleArgument?

@@ -28,6 +28,7 @@ struct UpdateClusterCommand: AsyncParsableCommand {
     @Argument(help: "The cluster's name. Optional with -f.", completion: NameCompletion.clusters) var name: String?
     @Option(name: .shortAndLong, help: ArgumentHelp("A new spec, stored with --yes. Repeatable.", valueName: "file"), completion: .file())
     var file: [String] = []
+    @OptionGroup var strictFiles: StrictFilesOption
     @Flag(help: "Create the cluster of -f if the store doesn't have it.") var create = false
     @Flag(help: "Let the file open the API or SSH to everyone.") var openToWorld = false
     @Option(help: ArgumentHelp("With --recover: the cluster to take over from a lost store at another location.", valueName: "uid"))

@@ -19,6 +19,7 @@ struct Doctor: AsyncParsableCommand {
         name: .shortAndLong, help: ArgumentHelp("A spec file, or - for standard input. Repeatable.", valueName: "file"), completion: .file()
     )
     var file: [String] = []
+    @OptionGroup var strictFiles: StrictFilesOption
     @Option(help: "The cloud provider. Default: local.") var cloud: OfferedCloud?
     @Option(help: ArgumentHelp("official, or a mirror's folder or URL (or $SLIPWAY_ASSETS).", valueName: "source")) var assets: String?
     @Option(name: .shortAndLong, help: "table, json or yaml.") var output: OutputFormat = .table

@@ -28,6 +28,7 @@ struct ValidateClusterCommand: AsyncParsableCommand {
     @Option(help: ArgumentHelp("The namespace for the pods of --deep.", valueName: "ns")) var deepNamespace: String?
     @Option(name: .shortAndLong, help: ArgumentHelp("Compare with this spec. Repeatable.", valueName: "file"), completion: .file())
     var file: [String] = []
+    @OptionGroup var strictFiles: StrictFilesOption
     @Option(name: .shortAndLong, help: "table, json or yaml.") var output: OutputFormat = .table
     @OptionGroup(title: StoreOptions.title) var store: StoreOptions
 
@@ -90,6 +91,7 @@ struct ValidateSpecCommand: AsyncParsableCommand {
         name: .shortAndLong, help: ArgumentHelp("A spec file, or - for standard input. Repeatable.", valueName: "file"), completion: .file()
     )
     var file: [String] = []
+    @OptionGroup var strictFiles: StrictFilesOption
     @Argument(help: ArgumentHelp("The same as -f.", valueName: "file"), completion: .file()) var path: String?
 
     func run() async throws {
@@ -121,6 +123,7 @@ struct ValidateHostsCommand: AsyncParsableCommand {
         name: .shortAndLong, help: ArgumentHelp("A spec file, or - for standard input. Repeatable.", valueName: "file"), completion: .file()
     )
     var file: [String]
+    @OptionGroup var strictFiles: StrictFilesOption
     @Flag(help: "Add the keys of unknown hosts to your known_hosts file.") var acceptHostKeys = false
     @Option(name: .shortAndLong, help: "table, json or yaml.") var output: OutputFormat = .table
     @OptionGroup(title: StoreOptions.title) var store: StoreOptions

@@ -13,7 +13,7 @@ public struct ValidatedSpec: Sendable, Equatable {
 public struct NamedText: Sendable, Equatable {
     public var name: String
     public var text: String
-    /// Whether it comes from outside the spec's folder.
+    /// Whether it comes from outside the spec's folder and its Git repository.
     public var isOutside = false
     /// Whether it is the output of a chart.
     public var isChart = false

@@ -42,6 +42,7 @@ enum SpecFile {
     static func isStream(_ path: String) -> Bool { path == "-" || UserFile.descriptor(path) != nil }
 
     private static func layer(_ path: String, folder: String?, isOverlay: Bool = false) throws -> Layer {
+        if !isStream(path) { try checkLinks(on: path) }
         let bytes: [UInt8]
         do {
             bytes = try path == "-" ? CommandEnvironment.current.input() : UserFile.read(path, limit: .spec)
@@ -71,6 +72,14 @@ enum SpecFile {
         return Layer(input: SpecInput(name: file, bytes: bytes), folder: folder ?? beside)
     }
 
+    private static func checkLinks(on path: String) throws {
+        let (console, environment) = (Console.current, CommandEnvironment.current.environment)
+        guard let link = SourceFiles.linkLeavingRepository(on: UserFile.absolute(path), environment: environment) else { return }
+        let boundary = SpecBoundary(sources: SourceFiles(folder: link), isStrict: console.invocation.isStrict) { console.say($0) }
+        let cause = "the link \(TerminalText.quoted(UserFile.shortened(link))) leads out of its repository"
+        try boundary.cross(at: path, cause, hint: "name the file itself with -f")
+    }
+
     /// Decodes a spec and reads the files that it refers to.
     /// - Parameters:
     ///   - file: The spec's name in messages.
@@ -86,7 +95,9 @@ enum SpecFile {
         let assets = try CommandEnvironment.current.variable("SLIPWAY_ASSETS").map(AssetSources.canonical)
         let console = Console.current
         let environment = CommandEnvironment.current.environment
-        let manifests = layers.map { ManifestFiles(folder: $0.folder, environment: environment, warn: { console.say($0) }) }
+        let manifests = layers.map {
+            ManifestFiles(folder: $0.folder, environment: environment, isStrict: console.invocation.isStrict, warn: { console.say($0) })
+        }
         let localUser = Operator(CommandEnvironment.current)
         return try await BlockingWork.run {
             var failedDownloads: [SlipwayError] = []

@@ -3,24 +3,25 @@ import ClusterModel
 import Foundation
 import HostFiles
 import SpecFormat
-import Subprocess
 
 /// Reads the Kubernetes manifests that a spec refers to.
 struct ManifestFiles: Sendable {
     /// The base folder for relative paths.
     let folder: String
     let environment: [String: String]
-    /// Called for each subfolder that is skipped.
+    /// Whether anything outside the spec's repository is an error.
+    var isStrict = false
     var warn: @Sendable (Diagnostic) -> Void = { _ in }
 
-    /// The maximum size of a download or a program's output. A spec's total limit may be lower.
-    private static let limit = ReadLimit.spec.bytes
+    private var boundary: SpecBoundary {
+        SpecBoundary(sources: SourceFiles(repositoryOf: folder, environment: environment), isStrict: isStrict, warn: warn)
+    }
 
     /// Reads a file, a folder's YAML and JSON files (like `kubectl apply -f`), or the output of a kustomization or a chart.
     /// - Parameter release: The Kubernetes version, which charts use to choose API versions.
     func read(_ path: String, for release: KubernetesVersion? = nil) async throws -> [NamedText] {
         if path.contains("://") {
-            return [try text(await PinnedFile.bytes(path, limit: Self.limit, environment: environment), of: path)]
+            return [try text(await PinnedFile.bytes(path, limit: ReadLimit.spec.bytes, environment: environment), of: path)]
         }
         let place = (path as NSString).expandingTildeInPath
         let whole = place.hasPrefix("/") ? place : "\(folder)/\(place)"
@@ -28,18 +29,21 @@ struct ManifestFiles: Sendable {
         guard FileManager.default.fileExists(atPath: whole, isDirectory: &isFolder), isFolder.boolValue else {
             return [try file(whole, of: path)]
         }
+        let isOutside = try boundary.isOutside(whole, named: path)
         guard let names = try? FileManager.default.contentsOfDirectory(atPath: whole).sorted() else {
             throw refusal(path, "this folder cannot be read")
         }
-        if names.contains(where: ["kustomization.yaml", "kustomization.yml", "Kustomization"].contains) {
-            return [located(try await output(of: "kubectl", ["kustomize", whole], for: path, "a kustomization"), at: whole)]
-        }
-        if names.contains("Chart.yaml") {
-            let version = release.map { ["--kube-version", "\($0)"] } ?? []
-            var text = try await output(
-                of: "helm", ["template", URL(filePath: whole).lastPathComponent, whole, "--include-crds"] + version, for: path, "a chart")
-            text.isChart = true
-            return [located(text, at: whole)]
+        let isKustomization = names.contains(where: KustomizationReferences.fileNames.contains)
+        if isKustomization || names.contains("Chart.yaml") {
+            let bytes =
+                if isKustomization {
+                    try await Kustomization(name: path, folder: whole, boundary: boundary, environment: environment).build()
+                } else {
+                    try await ManifestChart(name: path, folder: whole, boundary: boundary, environment: environment).render(for: release)
+                }
+            var text = try text(bytes, of: path)
+            (text.isChart, text.isOutside) = (!isKustomization, isOutside)
+            return [text]
         }
         let title = path.hasSuffix("/") ? String(path.dropLast()) : path
         let folders = names.filter {
@@ -72,17 +76,14 @@ struct ManifestFiles: Sendable {
     }
 
     private func file(_ file: String, of path: String) throws -> NamedText {
+        let isOutside = try boundary.isOutside(file, named: path)
         do {
-            return located(try text(UserFile.read(file, limit: .spec), of: path), at: file)
+            var text = try text(UserFile.read(file, limit: .spec), of: path)
+            text.isOutside = isOutside
+            return text
         } catch let problem as UserFile.Problem {
             throw refusal(path, problem.readMessage)
         }
-    }
-
-    private func located(_ text: NamedText, at file: String) -> NamedText {
-        var text = text
-        text.isOutside = !SourceFiles(folder: folder).contains(file)
-        return text
     }
 
     private func text(_ bytes: [UInt8], of path: String) throws -> NamedText {
@@ -94,28 +95,6 @@ struct ManifestFiles: Sendable {
         // Normalize line endings: YAML treats both alike, and the spec is easier to read with one kind.
         let plain = text.utf8.contains(UInt8(ascii: "\r")) ? text.replacing("\r\n", with: "\n") : text
         return NamedText(name: path, text: plain.utf8.last == UInt8(ascii: "\n") ? plain : plain + "\n")
-    }
-
-    private func output(of program: String, _ arguments: [String], for path: String, _ kind: String) async throws -> NamedText {
-        let variables = Dictionary(
-            uniqueKeysWithValues: CommandEnvironment.forChildProcesses(environment).map {
-                (Environment.Key(stringLiteral: $0.key), $0.value)
-            })
-        do {
-            let result = try await run(
-                .name(program), arguments: Arguments(arguments), environment: .custom(variables), output: .bytes(limit: Self.limit),
-                error: .string(limit: 1 << 16))
-            guard result.terminationStatus.isSuccess else {
-                let words = Self.errorMessage(in: result.standardError)
-                throw refusal(path, "\(program) failed: \(words ?? "no error message, \(result.terminationStatus)")")
-            }
-            return try text(result.standardOutput, of: path)
-        } catch let error as SubprocessError where error.code == .executableNotFound {
-            throw refusal(
-                path, "this is \(kind), but \(program) is not installed", "install \(program), or specify a file with the rendered objects")
-        } catch is SubprocessError {
-            throw refusal(path, "this is \(kind), and \(program) could not render it, or produced more than \(Self.limit >> 20) MiB")
-        }
     }
 
     /// Extracts the error from a program's stderr. It may follow warnings and span several lines, and helm appends advice about flags.
