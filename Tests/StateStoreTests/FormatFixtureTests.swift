@@ -543,6 +543,7 @@ import Testing
         (newer.desired.spec.helmReleases, newer.desired.spec.allowDataLoss) = ([chart], ["Secret web/db"])
         newer.desired.spec.monitoring = MonitoringSpec(controlPlane: true)
         newer.desired.spec.access.people = [UserSpec(name: "ana")]
+        newer.desired.spec.access.people?[0].namespaces = ["shop"]
         newer.desired.spec.access.groups = [UserSpec(name: "web team")]
         newer.desired.spec.access.oidc = OIDCSpec(
             issuer: "https://login.example.com", clientID: "kubernetes", certificateAuthority: "-----BEGIN CERTIFICATE-----")
