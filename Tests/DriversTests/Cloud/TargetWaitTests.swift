@@ -59,7 +59,7 @@ import Testing
                     healthy(clock.now.timeIntervalSince(start)).map { ServiceBalancer(name: "web", id: "web", healthy: $0) }
                 }
             }, applications: isProtected ? try protection() : nil,
-            kubelets: nil, problems: { _ in [] },
+            kubelets: nil, webhooks: nil, problems: { _ in [] },
             blockers: { _, _ in [] })
         _ = try await driver.perform(Sample.step(.node, Sample.worker, .cluster(action)), in: harness.context)
         return (clock.now.timeIntervalSince(start), patches.withLock { $0 }, evicted.withLock { $0 ?? 0 })

@@ -64,7 +64,8 @@ import Testing
             }
             return ClusterDriver(
                 api: APIConnection(secretsCache: secretsCache, run: harness.clock.context, connect: { _ in access }),
-                machines: MachineLogin(hosts: hosts, secretsCache: secretsCache), applications: nil, kubelets: nil, problems: problems,
+                machines: MachineLogin(hosts: hosts, secretsCache: secretsCache), applications: nil, kubelets: nil, webhooks: nil,
+                problems: problems,
                 blockers: { _, _ in [] })
         }
     }

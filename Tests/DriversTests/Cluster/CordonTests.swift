@@ -51,6 +51,7 @@ import Testing
         return ClusterDriver(
             api: APIConnection(secretsCache: secretsCache, run: harness.clock.context, connect: { _ in access }),
             machines: MachineLogin(hosts: FakeHosts(log: harness.log), secretsCache: secretsCache), applications: nil, kubelets: nil,
+            webhooks: nil,
             problems: { _ in [] },
             blockers: { _, _ in [] })
     }

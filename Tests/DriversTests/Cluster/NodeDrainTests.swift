@@ -55,6 +55,7 @@ import Testing
         let driver = ClusterDriver(
             api: APIConnection(secretsCache: secretsCache, run: harness.clock.context, connect: { _ in access }),
             machines: MachineLogin(hosts: FakeHosts(log: harness.log), secretsCache: secretsCache), applications: nil, kubelets: nil,
+            webhooks: nil,
             problems: { _ in [] },
             blockers: { _, _ in [] })
         _ = try await driver.perform(Sample.step(.node, Sample.worker, .cluster(.drainNode(options: options))), in: harness.context)

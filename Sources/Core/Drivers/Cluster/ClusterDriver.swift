@@ -4,12 +4,10 @@ import Foundation
 public import Planning
 import Synchronization
 
-/// Performs the steps that use the Kubernetes API.
+/// Performs the steps on nodes, and applies the objects that every cluster has.
 public struct ClusterDriver: Driver {
     let api: APIConnection
     let machines: MachineLogin
-    /// The importer for add-on images. If nil, machines pull them themselves.
-    let images: ImageImport?
     /// The cloud whose load balancers route to the machines, or nil if there are none.
     let cloud: (any Cloud)?
     /// The run ID that is written on cordoned nodes.
@@ -27,16 +25,8 @@ public struct ClusterDriver: Driver {
     let kubelets: KubeletCheck?
     /// The user's options, for the evictions that a taint needs.
     package var overrides = DrainOverrides()
-    /// The cloud's API token, for the add-ons that need it.
-    package var cloudToken: Secret?
-    /// Adds the objects of stored manifests to a state.
-    package var loadingObjects: @Sendable (ClusterState) async throws -> ClusterState = { $0 }
-    /// Returns the stored renderings of `manifests`, including earlier ones.
-    package var renderings: @Sendable () async throws -> [StoredObjects] = { [] }
-    package var helm: (any HelmAccess)?
-    /// Whether the plan may set aside webhooks that are down.
-    package var setsWebhooksAside = false
-    private let webhooks = WebhookGate()
+    /// Nil if the plan may not set aside webhooks that are down.
+    let webhooks: WebhookGate?
     private let podNetwork = PodNetworkCheck()
     /// Returns the problems of the control plane and of one machine.
     let problems: @Sendable (_ machine: String) async throws -> [String]
@@ -47,23 +37,25 @@ public struct ClusterDriver: Driver {
 
     /// The timeout for an API server to respond, and for a node to register and become ready.
     static let readyTimeout: Duration = .seconds(300)
+    /// The timeout for pods that are pulling images, which allows for a slow connection.
+    static let pullTimeout: Duration = .seconds(900)
     /// The timeout for a kubelet to register its node. Kubelet registers only at startup, so it needs a restart if the Node object was
     /// deleted.
     private static let registration: Duration = .seconds(20)
     private static let heartbeatTimeout: Duration = .seconds(120)
 
     package init(
-        api: APIConnection, machines: MachineLogin, images: ImageImport? = nil, cloud: (any Cloud)? = nil, runID: String = "run",
-        applications: ApplicationGuard?, kubelets: KubeletCheck?,
+        api: APIConnection, machines: MachineLogin, cloud: (any Cloud)? = nil, runID: String = "run",
+        applications: ApplicationGuard?, kubelets: KubeletCheck?, webhooks: WebhookGate?,
         problems: @escaping @Sendable (_ machine: String) async throws -> [String], blockers: @escaping DrainCheck
     ) {
         self.api = api
         self.machines = machines
-        self.images = images
         self.cloud = cloud
         self.runID = runID
         self.applications = applications
         self.kubelets = kubelets
+        self.webhooks = webhooks
         self.problems = problems
         self.blockers = blockers
     }
@@ -72,40 +64,21 @@ public struct ClusterDriver: Driver {
         let state = await context.state()
         let cluster = try await api.access(state)
         guard case .cluster(let action) = step.action else { throw step.wrongDriverError(to: .cluster) }
-        if action == .waitForAPI { try await waitForAPI(cluster, state: state, context: context) }
-        try await setWebhooksAside(for: .nodes, in: cluster, state: state, context: context)
         switch action {
-        case .waitForAPI: return .changed
+        case .waitForAPI:
+            try await waitForAPI(cluster, state: state, context: context)
+            try await webhooks?.open(for: .nodes, in: cluster, state: state, context: context)
+            return .changed
         case .applyManifests(let digest):
             // A plan that was made without the API couldn't see this, and a needless write might meet a webhook that is down.
             let record = try await cluster.get(path: ClusterManifests.recordPath)
             guard ClusterManifests.digest(in: record, cluster: state.identity) != digest else { return .unchanged }
-            if state.restoring != nil { try await setWebhooksAside(for: .everything, in: cluster, state: state, context: context) }
+            if state.restoring != nil { try await webhooks?.open(for: .everything, in: cluster, state: state, context: context) }
             for object in try NodeContents.manifests(state) { try await cluster.apply(object) }
             return .changed
-        case .applyAddon(let digest, let version, let resets):
-            let state = try await loadingObjects(state)
-            do {
-                return try await applyAddon(
-                    step, digest: digest, for: version, resets: resets == true, state: state, cluster: cluster, context: context)
-            } catch var error as SlipwayError {
-                let entry = state.desired.spec.manifests?.first { $0.name == step.address.name }
-                // An application may log any piece of a secret, in any form. The hint has the command that prints the log.
-                if entry != nil { error.log = [] }
-                throw error.pointingToHelm(for: entry)
-            }
-        case .removeAddon: return try await removeAddon(step, state: try await loadingObjects(state), cluster: cluster, context: context)
-        case .deleteKeptObjects:
-            let ownership = AddonOwnership(
-                name: step.address.name, state: try await loadingObjects(state), access: cluster, run: context.run)
-            try await remove([], named: step.deletes, ownership: ownership, context: context)
-            return .changed
-        case .applyRelease(_, let revision, _):
-            return try await applyRelease(step, planned: revision, state: try await loadingObjects(state), context: context)
-        case .uninstallRelease(let revision):
-            return try await uninstallRelease(step, planned: revision, state: try await loadingObjects(state), context: context)
-        case .disownRelease: return try await disownRelease(step, state: state, context: context)
-        case .spreadDNS: return try await spreadDNS(state: state, cluster: cluster, context: context)
+        case .applyAddon, .removeAddon, .deleteKeptObjects, .applyRelease, .uninstallRelease, .disownRelease:
+            throw step.wrongDriverError(to: .cluster)
+        case .spreadDNS: return try await DNSPods.spread(state: state, cluster: cluster, context: context)
         case .admitNode(var design):
             // The plan couldn't know which of the pool's instance types would have capacity.
             if let machine = state.machines[step.address.name]?.design,
@@ -132,12 +105,6 @@ public struct ClusterDriver: Driver {
             return try await uncordon(step.address.name, cluster: cluster, context: context)
         case .validateNode: return try await validate(step.address.name, state: state, cluster: cluster, context: context)
         }
-    }
-
-    func setWebhooksAside(for scope: WebhookGate.Scope, in cluster: any ClusterAccess, state: ClusterState, context: StepContext)
-        async throws
-    {
-        if setsWebhooksAside { try await webhooks.open(for: scope, in: cluster, state: state, context: context) }
     }
 
     private func waitForAPI(_ cluster: any ClusterAccess, state: ClusterState, context: StepContext) async throws {
@@ -186,7 +153,7 @@ public struct ClusterDriver: Driver {
         applications?.forget(daemonSets, on: name, areLost: true)
         let tookVolumes = try await handOverVolumes(to: registered, state: state, cluster: cluster, context: context)
         // Remove the taint last, so that pods are scheduled only after labels, route, reachability and proxy are verified.
-        if try await podNetwork.isInstalled(at: context.run.now(), check: { try await hasNetwork(state, cluster) }) {
+        if try await podNetwork.isInstalled(at: context.run.now(), check: { try await cluster.hasPodNetwork(state) }) {
             if wasAdmitted { try await waitForHeartbeat(of: name, state: state, cluster: cluster, context: context) }
             _ = try await wait("ready", name, state: state, cluster: cluster, context: context, until: \.isReady)
             if state.desired.spec.network.connectsPods {
@@ -214,12 +181,6 @@ public struct ClusterDriver: Driver {
             try await cluster.patchNode(node.name, ["metadata": ["annotations": annotations]])
         }
         return tookAny
-    }
-
-    /// Returns whether the cluster has a pod network. A user-installed network runs in pods, so nodes are untainted before they are ready.
-    func hasNetwork(_ state: ClusterState, _ cluster: any ClusterAccess) async throws -> Bool {
-        if state.desired.spec.network.connectsPods { return true }
-        return try await cluster.nodes().contains(where: \.isReady)
     }
 
     /// Waits briefly for the CSINode object, which kubelet needs to be ready. Kubelet reports its status when it gets its pod range and
@@ -334,6 +295,14 @@ public struct ClusterDriver: Driver {
             lines.report("not \(what) yet" + (message.isEmpty ? "" : ": \(message)"))
             return nil
         }
+    }
+}
+
+extension ClusterAccess {
+    /// A user-installed network runs in pods, so nodes are untainted before they are ready.
+    func hasPodNetwork(_ state: ClusterState) async throws -> Bool {
+        if state.desired.spec.network.connectsPods { return true }
+        return try await nodes().contains(where: \.isReady)
     }
 }
 

@@ -20,12 +20,14 @@ extension ClusterDriver {
             throw error
         }
     }
+}
 
+extension ClusterAccess {
     /// Deletes pods that are stuck terminating, without waiting for their kubelet.
-    func forceDelete(_ pods: [PodObservation], cluster: any ClusterAccess, context: StepContext) async throws {
+    func forceDelete(_ pods: [PodObservation], context: StepContext) async throws {
         for pod in pods {
             context.progress("\(pod.title) is still terminating long after its grace period of \(pod.gracePeriod): deleting it")
-            try await cluster.deletePod(pod)
+            try await deletePod(pod)
         }
     }
 }
@@ -130,7 +132,7 @@ private struct NodeDrain {
         case .wait: break
         case .evict(let due): try await move(due, from: node)
         case .delete(let blocked): try await delete(blocked)
-        case .forceDelete(let stuck): try await driver.forceDelete(stuck, cluster: wait.cluster, context: wait.context)
+        case .forceDelete(let stuck): try await wait.cluster.forceDelete(stuck, context: wait.context)
         case .giveUp(let left):
             throw SlipwayError(drainTimedOutWith: left, options: options, budgets: try await wait.cluster.disruptionBudgets())
         case .stop(let pod, let reason): throw SlipwayError(unevictable: pod, reason: reason)

@@ -75,24 +75,26 @@ package struct ClusterClients: Sendable {
         machines.program = infrastructure.program
         machines.cloudToken = infrastructure.cloudToken
         machines.absent = AbsentMachines(for: plan, seen: seen)
+        let webhooks = plan.startsNodes ? WebhookGate() : nil
         var cluster = ClusterDriver(
-            api: api, machines: login, images: machines.images, cloud: cloud, runID: runID, applications: guards.applications,
-            kubelets: seen.map { KubeletCheck(login: login, seen: $0) }, problems: guards.problems, blockers: guards.blockers)
+            api: api, machines: login, cloud: cloud, runID: runID, applications: guards.applications,
+            kubelets: seen.map { KubeletCheck(login: login, seen: $0) }, webhooks: webhooks, problems: guards.problems,
+            blockers: guards.blockers)
         cluster.overrides = guards.drain
-        cluster.loadingObjects = { [objects] in try await objects.loading(into: $0) }
-        cluster.renderings = { [objects] in try await objects.renderings() }
-        cluster.helm = infrastructure.helm
-        cluster.cloudToken = infrastructure.cloudToken
-        cluster.setsWebhooksAside = plan.startsNodes
         cluster.absent = machines.absent
         cluster.surplusWorkers = plan.surplusWorkers(among: seen?.cloud.machines ?? [])
         cluster.evictionOrder = EvictionOrder(for: plan, seen: seen)
+        let addons = AddonDriver(
+            api: api, stored: objects, images: machines.images, cloud: cloud, cloudToken: infrastructure.cloudToken,
+            absent: machines.absent,
+            overrides: guards.drain, webhooks: webhooks)
+        let releases = HelmDriver(api: api, stored: objects, program: infrastructure.helm, overrides: guards.drain)
         let drivers: [Action.Kind: any Driver] = [
             .cloud: CloudDriver(
                 cloud: cloud, secretsCache: secretsCache, assets: assets, store: store, storeID: storeID, machines: plan.newMachines),
             .machine: machines,
             .etcd: EtcdDriver(login: login, cloud: cloud, backup: backup),
-            .cluster: cluster,
+            .cluster: KubernetesDriver(nodes: cluster, addons: addons, releases: releases),
             .record: RecordDriver(cloud: cloud, secretsCache: secretsCache, forget: forget),
         ]
         func check(before stage: UserCheck.Stage) -> UserCheckGuard? {

@@ -3,7 +3,7 @@ import Drivers
 import PKI
 
 /// Loads the objects of stored entries from the cluster's secrets, each at most once.
-actor ObjectLoader {
+actor ObjectLoader: StoredObjectSource {
     private let secretsCache: SecretsCache
     private var loaded: [String: StoredObjects] = [:]
 

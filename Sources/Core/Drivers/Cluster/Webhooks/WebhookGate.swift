@@ -3,7 +3,7 @@ import Planning
 import Synchronization
 
 /// Sets aside the webhooks that would keep a cluster from coming up, once in a run. The command puts them back when it ends.
-final class WebhookGate: Sendable {
+package final class WebhookGate: Sendable {
     enum Scope {
         /// The webhooks that block nodes, or the pods of webhooks.
         case nodes
@@ -13,6 +13,8 @@ final class WebhookGate: Sendable {
 
     private let queue = WorkQueue()
     private let opened = Mutex<Set<Scope>>([])
+
+    package init() {}
 
     func open(for scope: Scope, in cluster: any ClusterAccess, state: ClusterState, context: StepContext) async throws {
         guard WebhookExemption.isSupported(by: state.heldVersion ?? state.desired.spec.kubernetesVersion) else { return }

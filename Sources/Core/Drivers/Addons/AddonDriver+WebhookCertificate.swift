@@ -3,7 +3,7 @@ import ClusterModel
 import Foundation
 import PKI
 
-extension ClusterDriver {
+extension AddonDriver {
     /// Returns an add-on's objects with the certificate of its webhooks filled in. An existing certificate is kept.
     func addingWebhookCertificate(to objects: [JSONValue], cluster: RetryingAccess, now: Date) async throws -> [JSONValue] {
         guard let wanted = WebhookCertificate(in: objects) else { return objects }

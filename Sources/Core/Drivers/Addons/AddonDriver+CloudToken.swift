@@ -11,7 +11,7 @@ extension Addon {
     }
 }
 
-extension ClusterDriver {
+extension AddonDriver {
     /// Returns an add-on's objects with the cloud's token filled in. The Secret is applied before the pods and keeps its revision, so the
     /// run after an interruption still replaces them.
     func addingCloudToken(to objects: [JSONValue], of addon: Addon, cluster: RetryingAccess) async throws -> [JSONValue] {

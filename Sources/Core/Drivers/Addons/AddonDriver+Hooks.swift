@@ -1,7 +1,7 @@
 import Addons
 import ClusterModel
 
-extension ClusterDriver {
+extension AddonDriver {
     /// The annotation that holds the add-on digest a hook ran for, so that a resumed run recognizes a running or finished hook.
     private static let annotation = "slipway.dev/digest"
     /// The timeout for a hook that has no running pod.
@@ -29,7 +29,7 @@ extension ClusterDriver {
             if there?["metadata"]?["annotations"]?[Self.annotation]?.text != digest || there.map(HookProgress.init) == .failed {
                 if there != nil {
                     try await cluster.delete(object)
-                    try await waitUntilDeleted(object, state: state, cluster: access, context: context)
+                    try await ObjectWriter(access, state: state, context: context).waitUntilDeleted(object)
                 }
                 try await cluster.apply(object)
             }
@@ -65,7 +65,7 @@ extension ClusterDriver {
             }
             let isAtWork = pods.contains { $0.phase == "Running" && $0.waiting == nil }
             standstill = isAtWork ? .zero : standstill + Self.hookTimeout
-            isProgressing = isAtWork || standstill < Self.pullTimeout && pods.contains(where: \.mayRunYet)
+            isProgressing = isAtWork || standstill < ClusterDriver.pullTimeout && pods.contains(where: \.mayRunYet)
         } while progress == .runs && isProgressing
         throw await SlipwayError(
             .failed, doing: "waiting for the chart hook \(reference.title) to finish",

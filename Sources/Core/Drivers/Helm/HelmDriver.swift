@@ -1,27 +1,46 @@
 import Addons
-import ClusterModel
-import Planning
+package import ClusterModel
+package import Planning
 
-extension ClusterDriver {
+/// Installs, upgrades and uninstalls Helm releases.
+package struct HelmDriver: Driver {
+    private let api: APIConnection
+    private let stored: any StoredObjectSource
+    private let program: (any HelmAccess)?
+    private let overrides: DrainOverrides
+
+    package init(api: APIConnection, stored: any StoredObjectSource, program: (any HelmAccess)?, overrides: DrainOverrides) {
+        (self.api, self.stored, self.program, self.overrides) = (api, stored, program, overrides)
+    }
+
+    package func perform(_ step: Step, in context: StepContext) async throws -> StepOutcome {
+        let state = try await stored.loading(into: context.state())
+        let release = try await HelmRelease(step.address.name, state: state, api: api, program: program, run: context.run)
+        switch step.action {
+        case .cluster(.applyRelease(_, let revision, _)): return try await apply(release, in: step, planned: revision, context: context)
+        case .cluster(.uninstallRelease(let revision)): return try await uninstall(release, in: step, planned: revision, context: context)
+        case .cluster(.disownRelease): return try await disown(release)
+        default: throw step.wrongDriverError(to: .cluster)
+        }
+    }
+
     /// - Parameter planned: the release's newest revision during planning.
-    func applyRelease(_ step: Step, planned: Int?, state: ClusterState, context: StepContext) async throws -> StepOutcome {
-        let release = try await HelmRelease(step.address.name, state: state, api: api, program: helm, run: context.run)
+    private func apply(_ release: HelmRelease, in step: Step, planned: Int?, context: StepContext) async throws -> StepOutcome {
+        let state = release.state
         let (newest, apiHost) = (try await release.history().last, state.network?.apiAddress)
         guard let entry = release.entry, HelmStatus(of: entry, newest: newest, apiHost: apiHost) != .installed else { return .unchanged }
         try await takeOver(newest, of: release, planned: planned, context: context)
         // A pending revision can't be compared, but the plan that began it has shown the same change.
         let reviewed: Step? = newest?.isPending == true && newest?[.digest] == entry.objectsID ? nil : step
-        var change = try await HelmChange(of: release, overrides: overrides, renderings: renderings)
+        var change = try await HelmChange(of: release, overrides: overrides, renderings: stored.renderings)
         try change.forecast.requireSafe(asReviewedIn: reviewed)
         let inNamespace: JSONValue = ["metadata": ["namespace": .string(release.namespace)]]
-        try await createNamespaces(for: [inNamespace], of: entry.name, state: state, cluster: release.cluster.access, context: context)
-        try await createMissingNamespaces(for: [inNamespace], of: entry.name, cluster: release.cluster)
-        for object in change.definitions {
-            let whole = try entry.objects?.completing(object) ?? object
-            try await apply(whole, replacing: [], state: state, cluster: release.cluster.access, context: context)
-        }
+        let writer = ObjectWriter(release.cluster.access, state: state, context: context)
+        try await writer.createNamespaces(for: [inNamespace], of: entry.name)
+        try await writer.createMissingNamespaces(for: [inNamespace], of: entry.name)
+        for object in change.definitions { try await writer.apply(try entry.objects?.completing(object) ?? object, replacing: []) }
         if !change.definitions.isEmpty {
-            change = try await HelmChange(of: release, overrides: overrides, hasDefinitions: true, renderings: renderings)
+            change = try await HelmChange(of: release, overrides: overrides, hasDefinitions: true, renderings: stored.renderings)
             try change.forecast.requireSafe(asReviewedIn: reviewed)
         }
         let revision = (newest?.number ?? 0) + (change.isInstalledAlready ? 0 : 1)
@@ -50,7 +69,7 @@ extension ClusterDriver {
     {
         for object in change.remains { try await release.cluster.delete(object) }
         for object in change.remains {
-            try await waitUntilDeleted(object, state: release.state, cluster: release.cluster.access, context: context)
+            try await ObjectWriter(release.cluster.access, state: release.state, context: context).waitUntilDeleted(object)
         }
         if let base = change.replacedBase { try await release.setStatus("superseded", of: base) }
         // An upgrade inherits labels, unless they are `null`.
@@ -63,8 +82,7 @@ extension ClusterDriver {
         try await release.runWatching(change.operation, change.chart, options, context: context)
     }
 
-    func uninstallRelease(_ step: Step, planned: Int, state: ClusterState, context: StepContext) async throws -> StepOutcome {
-        let release = try await HelmRelease(step.address.name, state: state, api: api, program: helm, run: context.run)
+    private func uninstall(_ release: HelmRelease, in step: Step, planned: Int, context: StepContext) async throws -> StepOutcome {
         guard let newest = try await release.history().last, newest.isManaged else { return .unchanged }
         try await takeOver(newest, of: release, planned: planned, context: context)
         try await ObjectForecast(uninstalling: release, overrides: overrides).requireSafe(asReviewedIn: step)
@@ -74,8 +92,7 @@ extension ClusterDriver {
         return .changed
     }
 
-    func disownRelease(_ step: Step, state: ClusterState, context: StepContext) async throws -> StepOutcome {
-        let release = try await HelmRelease(step.address.name, state: state, api: api, program: helm, run: context.run)
+    private func disown(_ release: HelmRelease) async throws -> StepOutcome {
         // A rollback would bring back the labels of an old revision. The newest goes last, so that a rerun finds the rest.
         let labeled = try await release.history().filter { $0[.operation] != nil }
         if let newest = labeled.last, newest.isInterrupted { try await release.setStatus("failed", of: newest) }

@@ -22,11 +22,7 @@ import Testing
         let harness = StepHarness(state)
         let secretsCache = try Sample.secretsCache()
         let access = store.access
-        let driver = ClusterDriver(
-            api: APIConnection(secretsCache: secretsCache, run: harness.clock.context, connect: { _ in access }),
-            machines: MachineLogin(hosts: FakeHosts(log: harness.log), secretsCache: secretsCache), applications: nil, kubelets: nil,
-            problems: { _ in [] },
-            blockers: { _, _ in [] })
+        let driver = AddonDriver(api: APIConnection(secretsCache: secretsCache, run: harness.clock.context, connect: { _ in access }))
         let applied = loading == nil ? entries : [(name: Addon.imagesName, text: "")]
         let actions =
             applied.map { ($0.name, ClusterAction.applyAddon(digest: "\($0.text.hashValue)")) } + removing.map { ($0, .removeAddon) }

@@ -1,12 +1,59 @@
 import Addons
-import ClusterModel
+package import ClusterModel
 import Foundation
+package import Planning
 
-extension ClusterDriver {
-    /// The timeout for an object to disappear after it is deleted.
-    static let deletionTimeout: Duration = .seconds(180)
+/// Applies and removes add-ons, including the entries of `manifests`.
+package struct AddonDriver: Driver {
+    let api: APIConnection
+    let stored: any StoredObjectSource
+    /// The importer for add-on images. If nil, machines pull them themselves.
+    let images: ImageImport?
+    let cloud: (any Cloud)?
+    /// The cloud's API token, for the add-ons that need it.
+    let cloudToken: Secret?
+    let absent: AbsentMachines
+    let overrides: DrainOverrides
+    let webhooks: WebhookGate?
 
-    func applyAddon(
+    package init(
+        api: APIConnection, stored: any StoredObjectSource, images: ImageImport?, cloud: (any Cloud)?, cloudToken: Secret?,
+        absent: AbsentMachines, overrides: DrainOverrides, webhooks: WebhookGate?
+    ) {
+        self.api = api
+        self.stored = stored
+        self.images = images
+        self.cloud = cloud
+        self.cloudToken = cloudToken
+        self.absent = absent
+        self.overrides = overrides
+        self.webhooks = webhooks
+    }
+
+    package func perform(_ step: Step, in context: StepContext) async throws -> StepOutcome {
+        let state = try await stored.loading(into: context.state())
+        let cluster = try await api.access(state)
+        switch step.action {
+        case .cluster(.applyAddon(let digest, let version, let resets)):
+            do {
+                return try await applyAddon(
+                    step, digest: digest, for: version, resets: resets == true, state: state, cluster: cluster, context: context)
+            } catch var error as SlipwayError {
+                let entry = state.desired.spec.manifests?.first { $0.name == step.address.name }
+                // An application may log any piece of a secret, in any form. The hint has the command that prints the log.
+                if entry != nil { error.log = [] }
+                throw error.pointingToHelm(for: entry)
+            }
+        case .cluster(.removeAddon): return try await removeAddon(step, state: state, cluster: cluster, context: context)
+        case .cluster(.deleteKeptObjects):
+            let ownership = AddonOwnership(name: step.address.name, state: state, access: cluster, run: context.run)
+            try await remove([], named: step.deletes, ownership: ownership, context: context)
+            return .changed
+        default: throw step.wrongDriverError(to: .cluster)
+        }
+    }
+
+    private func applyAddon(
         _ step: Step, digest: String, for version: KubernetesVersion?, resets: Bool, state: ClusterState,
         cluster access: any ClusterAccess, context: StepContext
     ) async throws -> StepOutcome {
@@ -27,7 +74,7 @@ extension ClusterDriver {
         {
             return .unchanged
         }
-        if state.restoring != nil { try await setWebhooksAside(for: .everything, in: access, state: state, context: context) }
+        if state.restoring != nil { try await webhooks?.open(for: .everything, in: access, state: state, context: context) }
         let isUpgrade = before?.wasInstalled ?? false
         if isUpgrade, lacksToken { try await cloud?.checkThatTokenCanWrite(state, now: context.run.now()) }
         let all = try addon.objects(input)
@@ -38,8 +85,8 @@ extension ClusterDriver {
         let isUsers = ownership.entry != nil
         var forecast = ObjectForecast(spec: state.desired.spec, overrides: overrides)
         if isUsers {
-            try await forecast.checkData(of: objects, live: live, ownership: ownership, renderings: renderings)
-            try await forecast.addLeftovers(of: before, wanted: all, ownership: ownership, renderings: renderings)
+            try await forecast.checkData(of: objects, live: live, ownership: ownership, renderings: stored.renderings)
+            try await forecast.addLeftovers(of: before, wanted: all, ownership: ownership, renderings: stored.renderings)
             try forecast.requireSafe(asReviewedIn: step)
         }
         let withoutImages = try await importImages(of: addon, for: version, state: state, context: context)
@@ -61,7 +108,8 @@ extension ClusterDriver {
             for (reference, edits) in edited { try await cluster.takeOverFields(of: reference.object, from: edits.managers) }
             reset = edited.map(\.reference)
         }
-        try await createNamespaces(for: objects, of: name, state: state, cluster: access, context: context)
+        let writer = ObjectWriter(access, state: state, context: context)
+        try await writer.createNamespaces(for: objects, of: name)
         var own = objects.filter { ChartHook($0) == nil }
         if state.desired.spec.lists(addon: name) {
             own = try await addingWebhookCertificate(to: own, cluster: cluster, now: context.run.now())
@@ -75,9 +123,9 @@ extension ClusterDriver {
         }
         func isPrerequisite(_ object: JSONValue) -> Bool { ["Namespace", "CustomResourceDefinition"].contains(object["kind"]?.text) }
         for object in own where isPrerequisite(object) {
-            try await apply(object, replacing: present, state: state, cluster: access, context: context)
+            try await writer.apply(object, replacing: present)
         }
-        if addon.stored != nil || name == Addon.usersName { try await createMissingNamespaces(for: objects, of: name, cluster: cluster) }
+        if addon.stored != nil || name == Addon.usersName { try await writer.createMissingNamespaces(for: objects, of: name) }
         if isUsers {
             // Only now do the namespaces exist. A migration must not run for objects that can't follow it.
             await forecast.findRejections(among: objects, ownership: ownership, changingKinds: DefinedKind.all(in: objects))
@@ -85,19 +133,19 @@ extension ClusterDriver {
         }
         var ended = try await run(.before, of: objects, upgrade: isUpgrade, digest: digest, state: state, cluster: access, context: context)
         for object in AddonOrder.injectorsFirst(own) where !isPrerequisite(object) {
-            try await apply(object, replacing: present, state: state, cluster: access, context: context)
+            try await writer.apply(object, replacing: present)
         }
         // Removed objects may hold a port, volume or address that the new pods are waiting for.
         try await remove(left, named: step.deletes, ownership: ownership, context: context)
         ended += try await run(.after, of: objects, upgrade: isUpgrade, digest: digest, state: state, cluster: access, context: context)
         // If the spec's manifests provide the pod network, it is one of the workloads to wait for.
         let hasManifests = state.desired.spec.manifests?.isEmpty == false
-        if hasManifests ? true : try await hasNetwork(state, access) {
+        if hasManifests ? true : try await access.hasPodNetwork(state) {
             for object in own { try await waitUntilServing(object, state: state, cluster: access, context: context) }
         }
         // The plan has a step for this only if it could observe DNS pods.
-        if name == AddonSpec.dns, !isUpgrade, try await hasNetwork(state, access) {
-            _ = try await spreadDNS(state: state, cluster: access, context: context)
+        if name == AddonSpec.dns, !isUpgrade, try await access.hasPodNetwork(state) {
+            _ = try await DNSPods.spread(state: state, cluster: access, context: context)
         }
         var done = AddonRecord(name: name, digest: digest, objects: wanted.filter { !ended.contains($0) } + earlier)
         done.machinesWithoutImages = withoutImages
@@ -105,7 +153,7 @@ extension ClusterDriver {
         return .changed
     }
 
-    func removeAddon(
+    private func removeAddon(
         _ step: Step, state: ClusterState, cluster access: any ClusterAccess, context: StepContext
     ) async throws -> StepOutcome {
         let name = step.address.name
@@ -190,82 +238,5 @@ extension ClusterDriver {
                 try await cluster.delete(pod.reference)
             }
         }
-    }
-
-    /// Creates namespaces that this add-on uses but another one defines. The other add-on can't go first, since its pods may depend on this
-    /// one.
-    func createNamespaces(
-        for objects: [JSONValue], of name: String, state: ClusterState, cluster: any ClusterAccess, context: StepContext
-    ) async throws {
-        let used = Set(objects.compactMap { $0["metadata"]?["namespace"]?.text })
-        let input = try AddonInput(state.desired, of: state, for: state.heldVersion)
-        for other in state.desired.spec.wantedAddons where other.name != name {
-            for object in try other.outline(input) where object["kind"] == "Namespace" {
-                guard let namespace = object["metadata"]?["name"]?.text, used.contains(namespace) else { continue }
-                try await waitUntilDeleted(object, state: state, cluster: cluster, context: context)
-                let access = RetryingAccess(access: cluster, run: context.run)
-                if try await access.get(object) == nil { try await access.apply(object) }
-            }
-        }
-    }
-
-    /// Creates the namespaces that the objects need and nothing defines. They belong to no add-on, because several may share one.
-    func createMissingNamespaces(for objects: [JSONValue], of entry: String, cluster: RetryingAccess) async throws {
-        let used = Set(objects.compactMap { $0["metadata"]?["namespace"]?.text })
-        for name in used.subtracting(AddonOwnership.builtInNamespaces).sorted() {
-            let metadata: JSONValue = ["name": .string(name), "annotations": [AddonOwnership.createdForAnnotation: .string(entry)]]
-            let namespace: JSONValue = ["apiVersion": "v1", "kind": "Namespace", "metadata": metadata]
-            if try await cluster.get(namespace) == nil { try await cluster.apply(namespace) }
-        }
-    }
-
-    /// - Parameter present: The objects that existed before this step.
-    func apply(
-        _ object: JSONValue, replacing present: Set<AddonRecord.Reference>, state: ClusterState, cluster access: any ClusterAccess,
-        context: StepContext
-    ) async throws {
-        let cluster = RetryingAccess(access: access, run: context.run)
-        if object["kind"] == "Namespace" { try await waitUntilDeleted(object, state: state, cluster: access, context: context) }
-        let reference = AddonRecord.Reference(object)
-        if reference.isReplaceable, present.contains(reference), try await cluster.forecast(applying: object).needsRecreation {
-            try await cluster.delete(object)
-            try await waitUntilDeleted(object, state: state, cluster: access, context: context)
-        }
-        try await cluster.apply(object)
-        if object["kind"] == "CustomResourceDefinition" {
-            try await waitUntilServed(object, state: state, cluster: access, context: context)
-        }
-    }
-
-    /// Waits for a pending deletion to finish. A terminating object rejects changes, and a terminating namespace rejects new objects.
-    func waitUntilDeleted(_ object: JSONValue, state: ClusterState, cluster: any ClusterAccess, context: StepContext) async throws {
-        let reference = AddonRecord.Reference(object)
-        let title = reference.title
-        let isGone = try await context.pollUntilDone(every: .milliseconds(500), for: Self.deletionTimeout) {
-            try await cluster.get(object)?["metadata"]?["deletionTimestamp"] == nil ? nil : "the old \(title) is still being deleted"
-        }
-        guard !isGone else { return }
-        throw SlipwayError(
-            .failed, doing: "waiting for the old \(title) to be deleted", cause: "the object still existed after \(Self.deletionTimeout)",
-            hint: "check its finalizers: "
-                + "\(state.kubectl) get \(reference.kind.lowercased()) \(reference.option)\(reference.name) -o yaml")
-    }
-
-    /// Waits until the API serves a new kind, because it rejects objects of that kind until then.
-    private func waitUntilServed(
-        _ definition: JSONValue, state: ClusterState, cluster: any ClusterAccess, context: StepContext
-    ) async throws {
-        let spec = definition["spec"]
-        let versions = spec?["versions"]?.elements.filter { $0["served"] != false }.compactMap { $0["name"]?.text } ?? []
-        guard let group = spec?["group"]?.text, let kind = spec?["names"]?["kind"]?.text, let version = versions.first else { return }
-        let path = "/apis/\(group)/\(version)"
-        let isServed = try await context.run.poll(every: .milliseconds(250), for: .seconds(60), onTransientError: { _ in }) {
-            () async throws -> Bool? in
-            try await cluster.get(path: path)?["resources"]?.elements.contains { $0["kind"]?.text == kind } == true ? true : nil
-        }
-        guard isServed == nil else { return }
-        throw SlipwayError(
-            .failed, doing: "waiting for the API to serve \(kind)", cause: "the API server does not serve \(path)",
-            hint: "\(state.kubectl) describe customresourcedefinition \(definition["metadata"]?["name"]?.text ?? "")")
     }
 }

@@ -3,7 +3,7 @@ import ClusterModel
 import Planning
 
 /// Waits for a pod network that the spec's manifests install. Add-ons don't wait for its step, because some of its pods may need DNS.
-extension ClusterDriver {
+extension AddonDriver {
     /// The interval at which the network's pods are inspected for progress.
     private static let networkRound: Duration = .seconds(90)
 
@@ -29,9 +29,9 @@ extension ClusterDriver {
         var waited: Duration = .zero
         // One idle round isn't enough to give up: the last pod may have become ready just before the inspection.
         var idleRounds = 0
-        while idleRounds < 2, waited < Self.pullTimeout {
+        while idleRounds < 2, waited < ClusterDriver.pullTimeout {
             let isUp = try await context.pollUntilDone(every: .seconds(1), for: Self.networkRound, lines: lines) {
-                try await hasNetwork(state, cluster) ? nil : "waiting for the pod network"
+                try await cluster.hasPodNetwork(state) ? nil : "waiting for the pod network"
             }
             if isUp { return }
             waited += Self.networkRound

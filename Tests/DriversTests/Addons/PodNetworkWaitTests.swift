@@ -52,11 +52,7 @@ import Testing
             stubs.log = { _ in ["no route to the API"] }
             stubs.nodes = { [Self.node(ready: run.now() >= readyAt)] }
         }
-        let driver = ClusterDriver(
-            api: APIConnection(secretsCache: secretsCache, run: run, connect: { _ in access }),
-            machines: MachineLogin(hosts: FakeHosts(log: harness.log), secretsCache: secretsCache), applications: nil, kubelets: nil,
-            problems: { _ in [] },
-            blockers: { _, _ in [] })
+        let driver = AddonDriver(api: APIConnection(secretsCache: secretsCache, run: run, connect: { _ in access }))
         try await driver.waitUntilServing(object, state: state, cluster: access, context: harness.context)
     }
 

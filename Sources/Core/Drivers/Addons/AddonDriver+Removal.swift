@@ -2,7 +2,7 @@ import Addons
 import ClusterModel
 import Foundation
 
-extension ClusterDriver {
+extension AddonDriver {
     /// Deletes objects that are no longer part of an add-on. Objects that need cleanup by a controller are deleted first, because the
     /// controller is probably among the rest. Workloads and their pods are deleted before the configuration and accounts they mount: a
     /// restarted kubelet can't release a pod whose ConfigMap or Secret is gone, so the pod would stay forever.
@@ -36,7 +36,7 @@ extension ClusterDriver {
         let needingCleanup = going.filter(\.needsCleanup)
         for leftover in needingCleanup { try await cluster.delete(leftover.object) }
         for leftover in needingCleanup {
-            try await waitUntilDeleted(leftover.reference.object, state: ownership.state, cluster: cluster.access, context: context)
+            try await ObjectWriter(cluster.access, state: ownership.state, context: context).waitUntilDeleted(leftover.reference.object)
         }
         let rest = going.filter { leftover in !needingCleanup.contains { $0.reference == leftover.reference } }
         // A webhook whose pods are gone would refuse the deletions that follow.
@@ -63,13 +63,13 @@ extension ClusterDriver {
         let start = context.run.now()
         let grace = try await RetryingAccess(access: cluster, run: context.run).pods(of: workload).map(\.gracePeriod.value).max()
         guard let grace else { return }
-        let timeout = Self.deletionTimeout + .seconds(grace)
+        let timeout = ObjectWriter.deletionTimeout + .seconds(grace)
         let areGone = try await context.poll(every: .milliseconds(500), for: timeout, acts: true) { lines -> Bool? in
             let pods = try await cluster.pods(of: workload)
             guard let pod = pods.first else { return true }
             lines.report("waiting for \(pod.title) to terminate")
             let waited = context.run.now().timeIntervalSince(start)
-            try await forceDelete(pods.filter { $0.isStuck(terminatingFor: waited) }, cluster: cluster, context: context)
+            try await cluster.forceDelete(pods.filter { $0.isStuck(terminatingFor: waited) }, context: context)
             return nil
         }
         guard areGone == nil, let pod = try await cluster.pods(of: workload).first else { return }

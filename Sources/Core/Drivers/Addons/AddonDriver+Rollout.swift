@@ -2,13 +2,11 @@ import Addons
 package import ClusterModel
 import Synchronization
 
-extension ClusterDriver {
+extension AddonDriver {
     /// The timeout for failing pods that make no progress, and the interval at which all pods are inspected.
     private static let podTimeout: Duration = .seconds(180)
     /// The Kubernetes default for a Deployment's `progressDeadlineSeconds`.
     private static let progressDeadline = 600
-    /// The timeout for pods that are pulling images, which allows for a slow connection.
-    static let pullTimeout: Duration = .seconds(900)
     /// The number of DaemonSet polls for each listing of nodes and pods, which is expensive.
     private static let pollsPerListing = 10
 
@@ -64,7 +62,7 @@ extension ClusterDriver {
             // Recreated pods pull again, so only a new minimum counts as progress.
             if pulling < fewestPulling, fewestPulling < Int.max { standstill = .zero }
             fewestPulling = min(fewestPulling, pulling)
-            mayStand = pulling > 0 ? max(deadline, Self.pullTimeout) : deadline
+            mayStand = pulling > 0 ? max(deadline, ClusterDriver.pullTimeout) : deadline
         } while standstill < mayStand
         var eventLines: [String] = []
         for pod in pods.prefix(3) { eventLines += try await cluster.events(kind: "Pod", name: pod.name).suffix(5) }

@@ -2,7 +2,7 @@ import Addons
 import ClusterModel
 import Foundation
 
-extension ClusterDriver {
+extension AddonDriver {
     private static let restartAnnotation = "slipway.dev/restarted-at"
 
     /// Returns the object with an annotation that makes its controller replace its pods, if repairing the add-on leaves them stale. Their
