@@ -158,9 +158,9 @@ def broken_release(cluster: Cluster) -> None:
     charts.update(helmReleases=working)
     assert charts.get("Deployment")["spec"]["template"]["spec"] == before
     # The kubelet's message has this value of an earlier revision.
-    charts.update(helmReleases=[charts.entry({"pod": "broken", "greeting": "not found"}, wait=False)])
+    charts.update(helmReleases=[charts.entry({"pod": "broken", "greeting": 'configmap "app"'}, wait=False)])
     run = charts.update(helmReleases=[charts.entry({"hook": "broken"}, timeout="2s")], code=1)
-    assert run.says("pre-upgrade hooks failed") and run.says('configmap "app" <secret>')
+    assert run.says("pre-upgrade hooks failed") and run.says("<secret> not found")
     charts.expect_nowhere("planted-8d41c7")
 
 

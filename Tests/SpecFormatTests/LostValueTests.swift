@@ -38,6 +38,17 @@ import Testing
         #expect(error.cause.hasSuffix(YAMLNodes.lostValueProblem))
     }
 
+    @Test func tagBeforeMoreTextIsRefusedInAValuesFile() throws {
+        let error = try #require(throws: SlipwayError.self) { try Manifests.values(yaml: "password: !PLANTED rest") }
+        #expect(error.cause.hasPrefix(YAMLNodes.lostValueProblem))
+    }
+
+    @Test func userWhoseNamespacesAreCommentedOutIsRefused() throws {
+        let people = "\n  access:\n    people:\n      - name: bob\n        role: admin\n        namespaces:\n        # - shop\n"
+        let found = try #require(throws: SpecDiagnostics.self) { try Specs.decode(Specs.text() + people).get() }
+        #expect(found.errors.map(\.message) == ["the list is empty"])
+    }
+
     @Test func deliberateNullsAndAnchorsStillWork() throws {
         let values = try Manifests.values(yaml: "a:\nb: null\nc: !!null\nd: &none null\ne: *none\nf: &name '!x'\ng: *name\n")
         #expect(values == [["a": .null, "b": .null, "c": .null, "d": .null, "e": .null, "f": "!x", "g": "!x"]])

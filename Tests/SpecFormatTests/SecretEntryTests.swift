@@ -22,7 +22,7 @@ import Testing
     }
 
     @Test(arguments: [
-        ("content: !PLANTED ", "has no value"), ("content: ", "has no value"), ("source: ", "has no value"),
+        ("content: !PLANTED ", "a tag or an anchor"), ("content: ", "has no value"), ("source: ", "has no value"),
         ("content: user,PLANTED", "unknown key"), ("content: !PLANTED x", "as a tag"), ("contnet: PLANTED", "unknown key 'contnet'"),
     ]) func aDamagedEntryIsRefused(_ fields: String, _ words: String) throws {
         try expectRefusal(Specs.text("nodeDefaults: {files: [{path: /etc/tok, secret: true, \(fields)}]}"), words)

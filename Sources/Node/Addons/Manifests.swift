@@ -62,7 +62,8 @@ public enum Manifests {
             let isList = document.value["kind"]?.text?.hasSuffix("List") == true
             let items = isList ? document.value["items"]?.elements : nil
             return items?.enumerated().map { index, item in
-                KubernetesText.Document(value: item, line: document.itemLines.dropFirst(index).first ?? document.line)
+                KubernetesText.Document(
+                    value: item, line: document.itemLines.dropFirst(index).first ?? document.line, lostValueLine: document.lostValueLine)
             } ?? [document]
         }
     }
@@ -133,6 +134,12 @@ public enum Manifests {
             problem.line = object.line
             problems.append(problem)
         }
+        for line in Set(objects.compactMap(\.lostValueLine)).sorted() {
+            // Other objects may have an empty anchor on purpose.
+            let isInSecret = objects.contains { $0.lostValueLine == line && $0.value["kind"] == "Secret" }
+            problems.append(
+                Problem(message: YAMLNodes.lostValueProblem, suggestion: YAMLNodes.lostValueAdvice, line: line, isWarning: !isInSecret))
+        }
         // A lookalike of a space hides a key, which shows only as a missing field.
         if let index = problems.firstIndex(where: { $0.suggestion == nil }), let start = problems[index].line {
             let end = objects.first { $0.line > start }?.line ?? .max
@@ -188,6 +195,9 @@ public enum Manifests {
         }
         let reference = AddonRecord.Reference(object)
         if let problem = unreachable(reference, number: number) { return problem }
+        if let (message, suggestion) = object.secretProblem {
+            return Problem(message: "\(reference.title) \(message)", suggestion: suggestion)
+        }
         if !isStored, isSecretWithData(object) {
             return Problem(
                 message: "\(reference.title) contains secret data, which does not belong in a spec",

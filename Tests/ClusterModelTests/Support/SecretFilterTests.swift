@@ -19,6 +19,7 @@ import Testing
         ("0123456789abcdefghij", "cut off: '0123456789ab…'", "cut off: '<secret>…'"),
         ("postgres://app:s3cr3t@db/app", "authentication failed for s3cr3t", "authentication failed for <secret>"),
         ("483920", "pin 483920, not 4839201", "pin <secret>, not 4839201"),
+        ("918273640", "range can't iterate over 9.1827364e+08", "range can't iterate over <secret>"),
     ])
     func valueIsHiddenInEachForm(_ value: String, _ text: String, _ expected: String) {
         #expect(filter(value).hiding(text) == expected)
@@ -26,6 +27,7 @@ import Testing
 
     @Test(arguments: [
         "abc", "admin", "Ready", "control-plane", "5432", "128Mi", "v1.34.3", "10.0.0.0/16", "kubernetes.io/hostname", "/etc",
+        "ClusterRole", "CrashLoopBackOff", "not found",
     ])
     func commonValueStays(_ value: String) {
         #expect(filter(value).hiding("it is \(value).") == "it is \(value).")
@@ -41,6 +43,11 @@ import Testing
     @Test func keysAndNumbersOfJSONStay() {
         let json = #"{"elapsed" : 483920, "a":"483920 elapsed", "b":["x\"y\nelapsed"]}"#
         #expect(filter("elapsed", "483920").hiding(json: json) == #"{"elapsed" : 483920, "a":"<secret> <secret>", "b":["x\"y\n<secret>"]}"#)
+    }
+
+    @Test func wordsThatScriptsCompareStay() {
+        let json = #"{"kind":"ValidationReport","cause":"ValidationReport"}"#
+        #expect(filter("ValidationReport").hiding(json: json) == #"{"kind":"ValidationReport","cause":"<secret>"}"#)
     }
 
     @Test func randomJSONStaysValidAndLosesTheValue() throws {

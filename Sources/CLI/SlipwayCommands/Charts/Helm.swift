@@ -129,6 +129,8 @@ struct Helm: Sendable {
 
     /// Helm's YAML parser quotes pieces of the rendered text, which may be pieces of any value.
     static func withoutExcerpts(_ message: String) -> String {
+        // A chart's `tpl` reads a value as a template.
+        let message = message.contains("tpl") ? message.replacing(/function ".*" not defined/, with: "unknown function") : message
         guard let start = message.firstRange(of: "yaml: ")?.upperBound else { return message }
         let rest = String(message[start...]).replacing(/anchor '.*'/, with: "anchor <hidden>").replacing(/`.*`/, with: "<hidden>")
         return String(message[..<start]) + rest.replacing(/map key: .*/, with: "map key")

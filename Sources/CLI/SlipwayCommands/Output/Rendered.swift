@@ -20,7 +20,10 @@ struct Rendered {
     }
 
     private static func hiding(_ node: Node, _ filter: SecretFilter) -> Node {
-        if let mapping = node.mapping { return Node(mapping.map { ($0.key, hiding($0.value, filter)) }) }
+        if let mapping = node.mapping {
+            return Node(
+                mapping.map { ($0.key, SecretFilter.fixedFields.contains($0.key.string ?? "") ? $0.value : hiding($0.value, filter)) })
+        }
         if let sequence = node.sequence { return Node(sequence.map { hiding($0, filter) }) }
         guard let text = node.scalar?.string, node.tag == Yams.Tag(.str) else { return node }
         let hidden = filter.hiding(text)

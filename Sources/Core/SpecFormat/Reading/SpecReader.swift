@@ -124,6 +124,8 @@ struct SpecReader {
             let isNull = Self.isNull(node)
             marks[path] = FindingLocator.Marks(key: key, value: isNull ? nil : Self.mark(node))
             if !isNull { fields[name] = Entry(key: key, node: node, path: path) }
+            // Commenting out a user's last namespace must not give them the whole cluster.
+            if isNull, name == "namespaces", node.scalar?.string == "" { fields[name] = Entry(key: key, node: .sequence([]), path: path) }
         }
         return fields
     }

@@ -63,7 +63,7 @@ enum KubernetesText {
                     throw YAMLProblem(message: AliasBudget.problem, line: place.line, suggestion: AliasBudget.advice)
                 }
                 let nodes = try YAMLNodes(text, renames: 100)
-                let lostValueLine = nodes.lostValue.map { line - 1 + $0.line }
+                let lostValueLine = nodes.damagedValue.map { line - 1 + $0.line }
                 return try nodes.roots.map { root in
                     func start(of node: Node) -> Int { line - 1 + (node.mark?.line ?? 1) }
                     if let line = Self.line(tooDeepIn: root) {
@@ -156,7 +156,7 @@ enum KubernetesText {
             }
             switch (tag, value) {
             case ("", _), ("!!int", .int), ("!!float", .int), ("!!float", .double), ("!!bool", .bool): return value
-            default: throw refusal("\(TerminalText.quoted(text)) is not a valid '\(tag)'")
+            default: throw refusal("the value is not a valid '\(tag)'")
             }
         }
     }

@@ -58,16 +58,21 @@ public struct YAMLNodes {
         return documents
     }
 
-    public static let lostValueProblem = "YAML reads a value that starts with ! or & as a tag or an anchor, so the key has no value"
+    public static let lostValueProblem = "YAML reads a value that starts with ! or & as a tag or an anchor, and drops it"
     public static let lostValueAdvice: Advice = "put quotes around the value"
 
     /// The position of the first value that is only a tag or an anchor, as an unquoted password that starts with `!` or `&` is.
-    public var lostValue: SourceMark? {
+    public var lostValue: SourceMark? { firstScalar(where: Self.isLost) }
+
+    /// Like `lostValue`, but also for a value whose first word YAML has read as a tag.
+    var damagedValue: SourceMark? { firstScalar { Self.isLost($0) || $0.tag.rawValue.count > 1 && $0.tag.rawValue.hasPrefix("!") } }
+
+    private func firstScalar(where matches: (Node.Scalar) -> Bool) -> SourceMark? {
         var marks: [SourceMark] = []
         var pending = roots
         while let node = pending.popLast() {
             pending += node.mapping.map { Array($0.values) } ?? node.sequence.map(Array.init) ?? []
-            guard let scalar = node.scalar, Self.isLost(scalar), let mark = scalar.mark else { continue }
+            guard let scalar = node.scalar, matches(scalar), let mark = scalar.mark else { continue }
             marks.append(SourceMark(line: mark.line, column: mark.column))
         }
         return marks.min()

@@ -6,7 +6,7 @@ public enum CommonValues {
         // The patterns are slow, and only short values can match them.
         guard value.utf8.count <= 64 else { return false }
         let text = value.trimmingCharacters(in: .whitespacesAndNewlines)
-        return text.utf8.count < 4 || words.contains(text.lowercased()) || isNumeric(text) || isSystemName(text)
+        return text.utf8.count < 4 || words.contains(text.lowercased()) || terms.contains(text) || isNumeric(text) || isSystemName(text)
     }
 
     /// A port, quantity, duration, version or address.
@@ -20,6 +20,16 @@ public enum CommonValues {
         guard text.utf8.contains(UInt8(ascii: "/")) else { return false }
         return text.wholeMatch(of: /(([a-z.\-]+\.)?(kubernetes\.io|k8s\.io|slipway\.dev))?\/[a-z._\/\-]*/) != nil
     }
+
+    /// Kubernetes' kinds and reasons, and the phrases of its errors.
+    private static let terms = Set(
+        """
+        BackOff BestEffort Burstable ClusterFirst ClusterRole ClusterRoleBinding Completed ContainerCreating CrashLoopBackOff
+        CreateContainerConfigError CustomResourceDefinition DoNotSchedule ErrImagePull Forbidden Guaranteed HorizontalPodAutoscaler
+        ImagePullBackOff IngressClass NetworkPolicy NotReady OOMKilled Opaque OrderedReady Parallel PersistentVolume PersistentVolumeClaim
+        PodDisruptionBudget PriorityClass ReadWriteMany ReplicaSet RoleBinding RuntimeDefault ScheduleAnyway ServiceAccount ServiceMonitor
+        StorageClass Terminating Unschedulable addons exec killed stderr stdin stdout
+        """.split(whereSeparator: \.isWhitespace).map(String.init) + ["not found", "not ready", "timed out"])
 
     /// The words that are frequent in Slipway's messages, and Kubernetes' usual choices.
     private static let words: Set<String> = Set(

@@ -34,7 +34,13 @@ public struct KnownValues: Sendable {
         // Kubelet quotes the runtime's errors, which quote a container's command.
         let escaped = sequence(first: text) { $0.replacing("\\", with: "\\\\").replacing("\"", with: "\\\"") }.prefix(4)
         let encoded = text.addingPercentEncoding(withAllowedCharacters: unreserved) ?? text
-        return escaped + [text.uppercased(), text.lowercased(), encoded] + lines
+        return escaped + [text.uppercased(), text.lowercased(), encoded] + lines + exponentForm(of: text)
+    }
+
+    /// Helm reads every number as a float, and prints 91827364 as 9.1827364e+07.
+    private static func exponentForm(of text: String) -> [String] {
+        guard (7...17).contains(text.utf8.count), let number = UInt64(text) else { return [] }
+        return [String(format: "%.\(text.utf8.count - 1)e", Double(number)).replacing(/\.?0*e/, with: "e")]
     }
 
     /// - Parameter isPublic: returns whether a value that was found may stay.

@@ -5,6 +5,8 @@ import Synchronization
 /// in between needs to know nothing about them.
 public final class SecretFilter: Sendable {
     public static let marker = "<secret>"
+    /// The fields of a document that hold one of Slipway's own words, which scripts compare.
+    public static let fixedFields: Set<String> = ["apiVersion", "kind", "outcome"]
 
     private struct Contents {
         var known = KnownValues()
@@ -87,7 +89,9 @@ public final class SecretFilter: Sendable {
         encoder.outputFormatting = .withoutEscapingSlashes
         var result: [UInt8] = []
         var position = 0
-        for literal in JSONStringLiteral.all(in: bytes) where !literal.isKey {
+        let literals = JSONStringLiteral.all(in: bytes)
+        for (index, literal) in literals.enumerated() where !literal.isKey {
+            if index > 0, literals[index - 1].isKey, Self.fixedFields.contains(literals[index - 1].text) { continue }
             let hidden = hiding(literal.text)
             guard hidden != literal.text else { continue }
             let encoded = (try? encoder.encode(hidden)) ?? Data("\"\(Self.marker)\"".utf8)
