@@ -5,16 +5,24 @@ extension KubernetesClient {
         try await reporting("checking \(ObjectReference.title(of: object)) with a dry run") {
             let reference = try ObjectReference(of: object)
             guard try await resource(of: reference) != nil else { return nil }
+            var patchFailure: HTTPFailure?
             if let patch {
                 let body = APIRequest.Body(type: "application/merge-patch+json", bytes: try patch.canonicalBytes())
-                guard let failure = try await dryRun(.patch, try await path(of: reference), body, of: object) else { return nil }
-                if failure.isImmutableFieldError { return failure.summary }
-                // Helm's own patch also removes defaults that no longer fit, so only an object that is invalid by itself is rejected.
+                patchFailure = try await dryRun(.patch, try await path(of: reference), body, of: object)
+                if patchFailure == nil { return nil }
             }
             var failure = try await dryRunCreation(of: object)
             // The API validates nothing in a namespace that doesn't exist yet.
             if failure?.status == 404 { failure = try await dryRunCreation(of: object.merging(["metadata": ["namespace": "default"]])) }
-            return failure?.isCertain == true ? failure?.summary : nil
+            if let failure, failure.isCertain { return failure.summary }
+            guard let patch, let patchFailure else { return nil }
+            // A storage class that can't expand its volumes.
+            if patchFailure.status == 403, reference.kind == "PersistentVolumeClaim" { return patchFailure.summary }
+            guard patchFailure.isCertain, let live = try await get(object) else { return nil }
+            // Helm's own patch also removes defaults that no longer fit. Those make a new object invalid too, unlike a forbidden change.
+            let merged = live.applying(mergePatch: patch).applying(mergePatch: ["metadata": ["resourceVersion": .null]])
+            let invalid = Set((try await dryRunCreation(of: merged)?.causes ?? []).map(\.field))
+            return patchFailure.causes.contains { !invalid.contains($0.field) } ? patchFailure.summary : nil
         }
     }
 
@@ -34,5 +42,14 @@ extension KubernetesClient {
         } catch KubernetesAPIError.refused(let failure) {
             return failure
         }
+    }
+}
+
+extension JSONValue {
+    fileprivate func applying(mergePatch patch: JSONValue) -> JSONValue {
+        guard case .object(let changes) = patch else { return patch }
+        var result = members
+        for (key, value) in changes { result[key] = value == .null ? nil : (result[key] ?? .null).applying(mergePatch: value) }
+        return .object(result)
     }
 }

@@ -13,6 +13,8 @@ struct HTTPFailure: Sendable, Equatable {
     var retryAfter: Duration?
     /// The admission webhook that the API server couldn't call.
     var webhook: String?
+    /// Whether the answer may be another one later. A port may be freed, and a webhook may look at other objects.
+    var dependsOnOthers = false
 
     /// Whether the object doesn't exist, as opposed to the path not being served.
     var isMissingObject: Bool { status == 404 && reason == "NotFound" }
@@ -32,11 +34,8 @@ extension HTTPFailure {
     /// Whether the object or the change to it failed validation.
     var isInvalidObject: Bool { status == 422 || hasUnknownField }
 
-    /// Whether the object is rejected whatever happens before it. A port may be freed, and a webhook may look at other objects.
-    var isCertain: Bool {
-        if message.contains("already allocated") || message.contains("denied") { return false }
-        return isInvalidObject || status == 400 && message.contains("cannot be handled as a")
-    }
+    /// Whether the object is rejected whatever happens before it.
+    var isCertain: Bool { !dependsOnOthers && (isInvalidObject || status == 400) }
 
     /// Whether an applied object has a field that its kind lacks, which the API reports as a 500.
     private var hasUnknownField: Bool { status == 500 && message.contains("failed to create typed patch object") }
@@ -80,6 +79,8 @@ extension HTTPFailure {
         // HTTP also allows a date here, but Kubernetes never sends one. A day is longer than any caller waits.
         retryAfter = seconds.flatMap { $0 > 0 ? .seconds(min($0, 86_400)) : nil }
         webhook = explanation?.message.flatMap(APIProbeRequest.uncallableWebhook)
+        // These have the same status as any other rejection.
+        dependsOnOthers = ["already allocated", "denied"].contains { explanation?.message?.contains($0) == true }
         if withholdingMessage {
             message = "the API's message is withheld, because it may quote the secret"
             causes = (explanation?.details?.causes ?? []).map { cause in
