@@ -75,9 +75,9 @@ class Charts:
         kubeconfig = self.cluster.control_plane.folder / "kubeconfig"
         return [*TIED, self.program, "--kubeconfig", str(kubeconfig), "--namespace", self.namespace, *arguments]
 
-    def helm(self, *arguments: str, values: Object | None = None) -> str:
+    def helm(self, *arguments: str, values: Object | None = None, chart: str = "shop") -> str:
         result = subprocess.run(
-            self.helm_command(*arguments, *([] if values is None else ["shop", "--values", "-"])), input=json.dumps(values), text=True,
+            self.helm_command(*arguments, *([] if values is None else [chart, "--values", "-"])), input=json.dumps(values), text=True,
             capture_output=True, cwd=self.cluster.home, env={"HOME": str(self.cluster.home / "helm"), "PATH": "/usr/bin:/bin"}, check=False)
         self.cluster.transcript.append(f"$ helm {' '.join(arguments)}\n{result.stderr}")
         assert result.returncode == 0, f"helm {arguments[0]} failed"

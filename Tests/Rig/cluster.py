@@ -58,11 +58,15 @@ class Cluster:
     def namespace(self) -> str:
         return f"trial-{self.generation}"
 
+    @property
+    def namespaces(self) -> set[str]:
+        return {self.namespace, f"{self.namespace}-moved"}
+
     def run_stand_ins(self) -> None:
         while True:
             with self.lock:
                 # A controller may create one more pod after its deletion.
-                for old in {pod["metadata"]["namespace"] for pod in self.monitor.pods.objects} - {self.namespace}:
+                for old in {pod["metadata"]["namespace"] for pod in self.monitor.pods.objects} - self.namespaces:
                     self.clear(old)
                 self.kubelets.step(self.pods())
                 self.operator.step(self.namespace, self.pods())
@@ -77,7 +81,8 @@ class Cluster:
         """Replaces the cluster with an empty one. Each pool has a count and a size. With `has_objects`, add-ons use the real API too."""
         with self.lock:
             self.monitor.begin([])
-            self.clear(self.namespace)
+            for namespace in self.namespaces:
+                self.clear(namespace)
             self.api.send("DELETE", "/api/v1/nodes")
             self.api.send("DELETE", "/api/v1/persistentvolumes")
             self.generation += 1
@@ -100,7 +105,7 @@ class Cluster:
         self.transcript = [f"pools: {pools}"]
 
     def pods(self, app: str | None = None) -> list[Object]:
-        own = [pod for pod in self.monitor.pods.objects if pod["metadata"]["namespace"] == self.namespace]
+        own = [pod for pod in self.monitor.pods.objects if pod["metadata"]["namespace"] in self.namespaces]
         return [pod for pod in own if app in (None, app_of(pod))]
 
     def workers(self) -> dict[str, str]:

@@ -9,7 +9,7 @@ from api import Object, wait_until
 from charts import PLANTED, Charts
 from cluster import Cluster
 from stories import story
-from workloads import App
+from workloads import CRASH, App
 
 
 def hold_hooks(charts: Charts, seconds: float) -> None:
@@ -236,3 +236,13 @@ def failed_install_without_data(cluster: Cluster) -> None:
     charts.update(helmReleases=[charts.entry(values | {"pod": "broken"}, timeout="1s")], code=1)
     assert charts.update(helmReleases=[charts.entry(values)]).says("install the Helm release")
     assert charts.revisions() == ["failed", "deployed"]
+
+
+@story
+def failed_move_from_manifests(cluster: Cluster) -> None:
+    charts = Charts(cluster)
+    charts.update(manifests=[charts.entry()])
+    before = charts.uid("Deployment"), charts.password()
+    charts.update(helmReleases=[charts.entry({"env": [{"name": CRASH, "value": "1"}]}, timeout="2s")], code=1)
+    charts.update(helmReleases=[charts.entry()])
+    assert (charts.uid("Deployment"), charts.password()) == before

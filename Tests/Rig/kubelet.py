@@ -6,7 +6,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from api import API, INTERRUPTED, Object, app_of, is_ready
-from workloads import HOST, MISSING_IMAGE, POOL, App
+from workloads import CRASH, HOST, MISSING_IMAGE, POOL, App
 
 MEBIBYTES = {"local.small": 2048, "local.medium": 4096, "local.large": 8192}
 RESERVED = 384
@@ -65,7 +65,8 @@ class Kubelets:
                 continue
             app = self.apps[metadata["labels"]["app"]]
             is_standby = leaders.setdefault(app.name, metadata["uid"]) != metadata["uid"] and app.has_standbys
-            can_start = app.can_start and not has_missing_image(pod)
+            variables = [variable["name"] for variable in pod["spec"]["containers"][0].get("env", [])]
+            can_start = app.can_start and not has_missing_image(pod) and CRASH not in variables
             container = self.containers.setdefault(metadata["uid"], Container(time.time() + app.start_time, app.run_time, can_start))
             state, restarts = self.state(container, app)
             is_healthy = state == "running" and self.is_running(node) and not is_standby and metadata["name"] not in app.unready

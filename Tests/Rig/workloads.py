@@ -16,6 +16,8 @@ KINDS = {
 PRIORITIES = {"high": 1000, "placeholder": -10}
 # A pod with this image never starts.
 MISSING_IMAGE = "none.invalid/missing"
+# Nor does one with this variable.
+CRASH = "CRASH"
 
 
 def collection(kind: str, namespace: str) -> str:

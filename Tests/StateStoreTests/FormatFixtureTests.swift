@@ -540,6 +540,7 @@ import Testing
         newer.desired.spec.manifests?.append(chart)
         (chart.name, chart.settings.certificatesRevision, chart.settings.secretsRevision) = ("db", nil, nil)
         (chart.helm.wait, chart.helm.timeout, chart.helm.managed) = (false, Seconds(60), true)
+        chart.helm.waitForJobs = false
         (newer.desired.spec.helmReleases, newer.desired.spec.allowDataLoss) = ([chart], ["Secret web/db"])
         newer.desired.spec.monitoring = MonitoringSpec(controlPlane: true)
         newer.desired.spec.access.people = [UserSpec(name: "ana")]
@@ -586,6 +587,7 @@ import Testing
         newer.rolling = ["nodes": 1]
         newer.restoring = RestoreRecord(id: "a", backup: "b", from: "c")
         newer.begunPlan = "a"
+        newer.unmanagedReleases = ["shop/shop"]
         newer.issuers = IssuerRecord()
         newer.formerHosts = try Self.stateWithFormerHost().formerHosts
         newer.desired.spec.images = [ImageSpec(name: "docker.io/library/web:1", sha256: "00")]

@@ -46,7 +46,7 @@ struct RigAPI: ClusterAccess {
                 where: path.hasPrefix)
             let isOfObjects =
                 path.hasPrefix("/apis/") && !isOfMachines || path.contains("/configmaps") && !path.contains("fieldSelector")
-                || path.contains("/secrets/") || path.hasSuffix("/persistentvolumeclaims")
+                || path.contains("/secrets/") || path.hasSuffix("/persistentvolumeclaims") || path == "/api/v1"
             return try await (isOfObjects ? objects : simulated).get(path: path)
         }
         let object = try await real.get(path: path)

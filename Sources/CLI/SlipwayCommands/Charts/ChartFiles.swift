@@ -2,6 +2,7 @@ import Addons
 import Assets
 import ClusterModel
 import Crypto
+import Drivers
 import Foundation
 import HostFiles
 import SpecFormat
@@ -18,9 +19,9 @@ struct ChartFiles: Sendable {
         let isRemote = manifest.settings.isPulled || chart.contains("://")
         let files: [String: [UInt8]]? = try isRemote ? nil : local(chart)
         var hash = SHA256()
-        for (name, bytes) in (files ?? [:]).sorted(by: { $0.key < $1.key }) {
-            hash.update(data: Array("\(name)\0\(bytes.count)\0".utf8))
-            hash.update(data: bytes)
+        for file in ChartContents((files ?? [:]).mapValues { Data($0) }).files {
+            hash.update(data: Array("\(file.path)\0\(file.bytes.count)\0".utf8))
+            hash.update(data: file.bytes)
         }
         let copy = ChartCopy(manifest, files: files, environment: environment)
         return ChartSource(digest: isRemote ? "" : hash.finalize().hexadecimal) { try await copy.render($0, isRelease: $1) }

@@ -52,6 +52,7 @@ public struct HelmRevision: Codable, Sendable, Equatable {
     public var path: String { "/api/v1/namespaces/\(namespace)/secrets/sh.helm.release.v1.\(name).v\(number)" }
 
     public var isDeployed: Bool { status == "deployed" }
+    public var hasSucceeded: Bool { isDeployed || status == "superseded" }
     /// Whether only the release's history is left.
     public var isUninstalled: Bool { status == "uninstalled" }
     public var isManaged: Bool { self[.operation] != nil && !isUninstalled }

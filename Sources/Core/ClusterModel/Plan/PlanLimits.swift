@@ -27,6 +27,8 @@ public struct PlanLimits: Codable, Sendable, Equatable {
     public var creates: [String: Int]?
     /// The other machines whose services may be restarted for new files. Sorted. Nil means no limit.
     public var restarts: [String]?
+    /// The Helm releases that may be changed, each with its newest revision during planning, or 0. Nil means no limit.
+    public var releases: [String: Int]?
 
     public init(drains: [String] = [], deletes: [String] = [], deletesObjects: [String] = []) {
         self.drains = Set(drains).subtracting(deletes).sorted()

@@ -57,6 +57,7 @@ public struct ManifestSpec: Sendable {
         public static let defaultTimeout = Seconds(600)
 
         public var wait: Bool?
+        public var waitForJobs: Bool?
         public var timeout: Seconds?
         public var managed: Bool?
     }

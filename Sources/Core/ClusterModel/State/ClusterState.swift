@@ -35,6 +35,8 @@ public struct ClusterState: Codable, Sendable, Equatable {
     public var issuers: IssuerRecord?
     /// The user's hosts that have left the cluster, or nil if none has.
     public var formerHosts: [HostRecord]?
+    /// The Helm releases whose entries left the spec with `managed: false`, as `NAMESPACE/NAME`. Sorted, or nil if there are none.
+    public var unmanagedReleases: [String]?
 
     public init(lineage: String, uid: String, desired: Cluster) {
         self.lineage = lineage
@@ -212,6 +214,12 @@ extension ClusterState {
         }
     }
 
+    /// Returns `unmanagedReleases` as it is once this spec is stored.
+    public func unmanagedReleases(following spec: ClusterSpec) -> [String] {
+        let unmanaged = (desired.spec.helmReleases ?? []).filter { $0.helm.managed == false }.map(\.releaseID)
+        return Set(unmanaged + (unmanagedReleases ?? [])).subtracting((spec.helmReleases ?? []).map(\.releaseID)).sorted()
+    }
+
     /// Applies a change. This is idempotent, except for the serial.
     public mutating func apply(_ change: StateChange) {
         serial += 1
@@ -220,6 +228,7 @@ extension ClusterState {
             keepVersions(before: cluster)
             keepLogins(of: cluster)
             setInitialIssuer(as: cluster.spec)
+            unmanagedReleases = unmanagedReleases(following: cluster.spec).nilIfEmpty
             desired = cluster
         case .etcd(let mark): if !mark.isBehind(etcd) { etcd = mark }
         case .network(let record): network = record

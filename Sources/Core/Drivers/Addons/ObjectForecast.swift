@@ -8,6 +8,8 @@ package struct ObjectForecast: Sendable {
     /// Nil if the objects aren't compared one by one.
     package var objects: [ObjectChange]?
     package var deletes: [DeletedObject] = []
+    /// The live versions of those that a Helm release deletes.
+    package var deletedByHelm: [JSONValue] = []
     package var warnings: [Advice] = []
     /// The error that the step is known to fail with.
     package var rejection: SlipwayError?
@@ -61,15 +63,8 @@ package struct ObjectForecast: Sendable {
     /// Records the fields that a CRD would take from its objects, if it has any.
     /// - Parameter definition: returns the new CRD with its schemas, which take long to parse.
     mutating func checkDefinition(live: JSONValue, in cluster: RetryingAccess, _ definition: () throws -> JSONValue) async throws {
-        let spec = live["spec"]
-        guard let group = spec?["group"]?.text, let plural = spec?["names"]?["plural"]?.text else { return }
-        // The stored version needs no conversion webhook.
-        let served = (spec?["versions"]?.elements ?? []).filter { $0["served"] != false }
-        if let version = (served.first { $0["storage"] == true } ?? served.first)?["name"]?.text {
-            // If the objects can't be listed, there may be some.
-            let list = try? await cluster.access.get(path: "/apis/\(group)/\(version)/\(plural)?limit=1")
-            if list?["items"] == [] { return }
-        }
+        // If the objects can't be listed, there may be some.
+        if let path = live.pathOfDefinedObjects, (try? await cluster.access.get(path: "\(path)?limit=1"))?["items"] == [] { return }
         let fields = try definition().removedFields(since: live)
         guard !fields.isEmpty else { return }
         let list = TerminalText.clean(TerminalText.listed(fields, atMost: 5))

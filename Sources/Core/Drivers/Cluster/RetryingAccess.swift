@@ -16,6 +16,16 @@ struct RetryingAccess {
     }
     func metadata(at path: String) async throws -> [JSONValue] { try await retrying { try await access.metadata(at: path) } }
     func patch(path: String, _ patch: JSONValue) async throws { try await retrying { try await access.patch(path: path, patch) } }
+    /// Applies a merge patch to an object of a known kind.
+    func patch(_ object: JSONValue, _ patch: JSONValue) async throws {
+        let reference = AddonRecord.Reference(object)
+        let group = reference.group.isEmpty ? "/api/v1" : "/apis/\(reference.apiVersion)"
+        let resources = try await get(path: group)?["resources"]?.elements ?? []
+        let resource = resources.first { $0["kind"] == object["kind"] && $0["name"]?.text?.contains("/") == false }
+        guard let plural = resource?["name"]?.text else { return }
+        let scope = resource?["namespaced"] == true ? "/namespaces/\(reference.namespace)" : ""
+        try await self.patch(path: "\(group)\(scope)/\(plural)/\(reference.name)", patch)
+    }
     func apply(_ object: JSONValue) async throws { try await retrying { try await access.apply(object) } }
     func takeOverFields(of object: JSONValue, from managers: Set<String>) async throws {
         try await retrying { try await access.takeOverFields(of: object, from: managers) }

@@ -1,10 +1,21 @@
-import Addons
+package import Addons
 package import ClusterModel
 import Foundation
 package import Planning
 
 /// Compares an entry of `helmReleases` with its live release, through Helm's own dry run.
 package struct HelmChange: Sendable {
+    /// What a plan does before it comes to a release.
+    package struct EarlierSteps: Sendable {
+        package var changeObjects = false
+        /// The titles of the objects that they delete.
+        package var deleted: Set<String> = []
+        /// The kinds whose definitions they create or change.
+        package var kinds: [DefinedKind] = []
+
+        package init() {}
+    }
+
     package private(set) var forecast: ObjectForecast
     let operation: HelmRevision.Operation
     let chart: (files: [String: Data], values: JSONValue)
@@ -15,27 +26,31 @@ package struct HelmChange: Sendable {
     /// Whether objects exist that Helm doesn't own yet, and whether `manifests` had installed the whole chart.
     private(set) var takesObjects = false
     private(set) var isMove = false
-    /// The deployed revision, if Helm has to start from a later one that failed.
-    private(set) var replacedBase: HelmRevision?
-    /// The live objects of a failed installation that have to be deleted before the next one.
-    private(set) var remains: [JSONValue] = []
+    /// Whether neither Helm's dry run nor `helm template` has succeeded so far.
+    package private(set) var isUnrendered = false
+    /// Whether a custom resource leaves the release, which needs its kind and its operator for that.
+    package private(set) var dropsCustomResources = false
+    private(set) var base: HelmBase?
+    private(set) var manifest = ""
+    private(set) var hasHooksBefore = false
+    private(set) var remains = HelmRemains()
 
+    private let earlier: EarlierSteps
     private let release: HelmRelease
     private let stored: StoredObjects
     private let parser: HelmObjects
 
     /// - Parameters:
     ///   - renderings: returns the stored renderings of `manifests`.
-    ///   - followsOtherChanges: whether earlier steps may still provide something that the chart needs.
     ///   - hasDefinitions: whether `definitions` have just been applied.
     package init(
-        of release: HelmRelease, overrides: DrainOverrides, followsOtherChanges: Bool = false, hasDefinitions: Bool = false,
+        of release: HelmRelease, overrides: DrainOverrides, after earlier: EarlierSteps = EarlierSteps(), hasDefinitions: Bool = false,
         renderings: () async throws -> [StoredObjects]
     ) async throws {
         guard let entry = release.entry, let stored = entry.objects, let files = stored.chart?.files else {
             throw (release.entry ?? ManifestSpec(name: release.name)).missingObjects
         }
-        (self.release, self.stored, parser) = (release, stored, HelmObjects(of: release))
+        (self.release, self.stored, self.earlier, parser) = (release, stored, earlier, HelmObjects(of: release))
         let values = ChartPlaceholders.resolving(stored.inputs.request.values, apiHost: release.state.network?.apiAddress ?? "")
         chart = (files, values)
         forecast = ObjectForecast(spec: release.state.desired.spec, overrides: overrides)
@@ -49,21 +64,26 @@ package struct HelmChange: Sendable {
             forecast.warnings.append("\(release.id) can't be compared yet: \(reason)")
             return
         }
-        // Old pods and patches still have the earlier values.
-        for revision in history.filter({ $0.isDeployed || $0 == newest }) { try await release.hideValues(of: revision) }
-        guard let (new, again) = try await render(followsOtherChanges: followsOtherChanges) else { return }
+        if newest != nil { base = try await HelmBase(of: release, history: history, parser: parser) }
+        guard let (new, again) = try await render() else { return }
         let second = try await parser.objects(of: again)
         let objects = try await parser.objects(of: new)
         release.cluster.run.secretFilter.add(texts: objects.secretTexts)
-        guard operation == .upgrade, let newest else {
-            if let newest { try await findRemains(of: try await parser.objects(of: try await release.content(of: newest)), in: objects) }
-            try await compare(objects, second, with: nil, renderings: renderings)
-            return
+        manifest = new.manifest ?? ""
+        hasHooksBefore = !ChartHook.all(in: objects.outline, .before, upgrade: operation == .upgrade).isEmpty
+        if let base {
+            let wanted = objects.lastingObjects
+            dropsCustomResources = base.versions.contains { $1.contains { AddonRecord.Reference($0).isCustom } && wanted[$0] == nil }
+            remains = HelmRemains(of: base, in: objects, isInstall: operation == .install)
+            try await forecast.addDeletions(of: remains.outdated, from: release, isUninstall: false, keepsVolumes: objects.hasVolumes)
+            let titles = Set(forecast.deletes.map(\.title))
+            remains.outdated.removeAll { !titles.contains($0.objectTitle) }
         }
-        let (content, old) = try await base(for: objects, newest: newest, deployed: history.last(where: \.isDeployed))
-        try await compare(objects, second, with: old, renderings: renderings)
-        guard !newest.isOwn, newest.isDeployed, content.config ?? [:] == new.config ?? [:], content.chart?.metadata == new.chart?.metadata,
-            objects.differences(from: old).isSubset(of: objects.differences(from: second))
+        try await compare(objects, second, with: operation == .upgrade ? base?.objects : nil, renderings: renderings)
+        guard let newest, !newest.isOwn, newest.isDeployed, let base, !base.followsFailure else { return }
+        let content = try await release.content(of: newest)
+        guard content.config ?? [:] == new.config ?? [:], content.chart?.metadata == new.chart?.metadata,
+            objects.differences(from: base.objects).isSubset(of: objects.differences(from: second))
         else { return }
         // An upgrade would only run hooks and replace random data.
         (isInstalledAlready, forecast) = (true, forDefinitions)
@@ -83,7 +103,7 @@ package struct HelmChange: Sendable {
     }
 
     /// Returns two dry runs, whose differences are random data.
-    private mutating func render(followsOtherChanges: Bool) async throws -> (HelmRelease.Content, HelmRelease.Content)? {
+    private mutating func render() async throws -> (HelmRelease.Content, HelmRelease.Content)? {
         do {
             let both = try await [1, 2].concurrentMap { [release, operation, chart] _ in try await release.dryRun(operation, chart) }
             return (both[0], both[1])
@@ -92,12 +112,12 @@ package struct HelmChange: Sendable {
             guard !failure.message.contains("cluster unreachable") else {
                 throw SlipwayError(.unreachable, doing: "running helm", cause: message, hint: "run the same command again")
             }
-            // The second is how a chart reports that `lookup` has found nothing.
-            let mayLackSomething = ["no matches for kind", "execution error at"].contains { failure.message.contains($0) }
-            if !definitions.isEmpty && stored.chart?.renderingProblem == nil || followsOtherChanges && mayLackSomething {
+            let needsDefinitions = !definitions.isEmpty && stored.chart?.renderingProblem == nil
+            if try await needsDefinitions ? true : mayNeedEarlierSteps() {
+                isUnrendered = stored.chart?.renderingProblem != nil
                 let expected = stored.outline.filter { !$0.isDefinition }.map { ObjectChange($0.objectTitle, .apply) }
                 forecast.objects? += expected
-                let reason = definitions.isEmpty ? "the earlier steps are done; until then: \(message)" : "its CRDs are applied"
+                let reason = needsDefinitions ? "its CRDs are applied" : "the earlier steps are done; until then: \(message)"
                 forecast.warnings.append("\(release.id) can be compared only once \(reason)")
             } else {
                 forecast.rejection = SlipwayError(
@@ -107,53 +127,35 @@ package struct HelmChange: Sendable {
         }
     }
 
-    /// Returns the revision that Helm will compare with. That is the deployed one, even if a later one has failed halfway, so a revert
-    /// wouldn't remove what that one added. The failed one serves better if it has all of the deployed one's differences, and more.
-    private mutating func base(for new: StoredObjects, newest: HelmRevision, deployed: HelmRevision?) async throws
-        -> (HelmRelease.Content, StoredObjects)
-    {
-        let content = try await release.content(of: deployed ?? newest)
-        let old = try await parser.objects(of: content)
-        guard let deployed, deployed != newest, newest.isOwn else { return (content, old) }
-        let failed = try await parser.objects(of: try await release.content(of: newest))
-        guard new.differences(from: old).isStrictSubset(of: new.differences(from: failed)) else { return (content, old) }
-        replacedBase = deployed
-        return (content, failed)
-    }
-
-    /// An installation removes nothing from the objects that it finds, so the mistake that failed the last one would stay. Objects that
-    /// lose a field are therefore created anew, unless they may hold data or have served under `manifests`.
-    private mutating func findRemains(of attempt: StoredObjects, in new: StoredObjects) async throws {
-        let wanted = new.lastingObjects
-        let outdated = attempt.outline.filter { old in
-            let reference = AddonRecord.Reference(old)
-            guard let kept = wanted[reference.identity] else { return ChartHook(old) == nil }
-            let mayHoldData = reference.holdsData || reference.isCustom || reference.kind == "Secret"
-            return ChartHook(old) == nil && !mayHoldData && !kept.removedPaths(since: old).isEmpty
+    private func mayNeedEarlierSteps() async throws -> Bool {
+        guard earlier.changeObjects else { return false }
+        if ChartContents(chart.files).asksCluster { return true }
+        guard stored.chart?.renderingProblem == nil else { return false }
+        for object in stored.outline.filter({ AddonRecord.Reference($0).isCustom }).uniqued(by: { $0["kind"] }) {
+            if earlier.kinds.contains(where: { $0.defines(object) }) { return true }
+            // An operator may define its kinds only when it runs.
+            let kinds = try await release.cluster.get(path: "/apis/\(AddonRecord.Reference(object).apiVersion)")?["resources"]?.elements
+            if kinds?.contains(where: { $0["kind"] == object["kind"] }) != true { return true }
         }
-        let own = try await outdated.concurrentMap { [release] in try await release.cluster.get($0) }.compactMap(\.self)
-            .filter { $0.helmRelease == release.id && $0.addon == nil }
-        try await forecast.addDeletions(of: own, from: release, isUninstall: false, keepsVolumes: new.hasVolumes)
-        let titles = Set(forecast.deletes.map(\.title))
-        remains = own.filter { titles.contains($0.objectTitle) }
+        return false
     }
 
     private mutating func compare(
         _ new: StoredObjects, _ second: StoredObjects, with old: StoredObjects?, renderings: () async throws -> [StoredObjects]
     ) async throws {
         let before = old?.lastingObjects ?? [:]
-        func earlier(_ object: JSONValue) -> JSONValue? { before[AddonRecord.Reference(object).identity] }
+        func previous(_ object: JSONValue) -> JSONValue? { before[AddonRecord.Reference(object).identity] }
         let applied = new.outline.filter { ChartHook($0)?.isFor(upgrade: operation == .upgrade) != false }
         let touched = applied.filter { object in
             let name = object["metadata"]?["name"]?.text ?? ""
             if object["kind"] == "Secret" || object.isDefinition && new.schemas[name] != old?.schemas[name] { return true }
-            return ChartHook(object) == nil && object != earlier(object)
+            return ChartHook(object) == nil ? object != previous(object) : AddonRecord.Reference(object).holdsData
         }
-        let deleted = Set(remains.map(\.objectTitle))
+        let deleted = earlier.deleted.union(remains.outdated.map(\.objectTitle))
         let lives = try await touched.concurrentMap { [release] in
             deleted.contains($0.objectTitle) ? nil : try await release.cluster.get($0)
         }
-        let existing = zip(touched, lives).compactMap { object, live in ChartHook(object) == nil && earlier(object) == nil ? live : nil }
+        let existing = zip(touched, lives).compactMap { object, live in ChartHook(object) == nil && previous(object) == nil ? live : nil }
         let handover = try await HelmHandover(of: existing, to: release, as: new, renderings: renderings)
         (takesObjects, isMove, forecast.rejection) = (handover.takesObjects, handover.isMove && old == nil, handover.refusal)
         let missing = Set(zip(touched, lives).filter { $0.1 == nil }.map(\.0.objectTitle))
@@ -161,7 +163,7 @@ package struct HelmChange: Sendable {
         for index in changes.indices where changes[index].change == .apply && missing.contains(changes[index].title) {
             changes[index].change = .create
         }
-        let fresh = touched.filter { $0["kind"] == "Secret" && missing.contains($0.objectTitle) && earlier($0) == nil }
+        let fresh = touched.filter { $0["kind"] == "Secret" && missing.contains($0.objectTitle) && previous($0) == nil }
         if operation == .install {
             let generated = fresh.filter { $0.irreplaceableData != second.counterpart(of: $0)?.irreplaceableData }
             try await forecast.warnOfOldVolumes(among: applied, with: generated, in: release.cluster)
@@ -169,7 +171,11 @@ package struct HelmChange: Sendable {
         forecast.objects? += changes.filter { !handover.isMove || old != nil || $0.change != .hook }
         if isMove { forecast.warnings.append("\(release.id) takes over the objects of manifests, and runs no hooks for that") }
         for (object, live) in zip(touched, lives) where !isMove || ChartHook(object) == nil {
-            if object["kind"] == "Secret" { compareSecret(object, second: second, live: live, earlier: earlier(object)) }
+            if object["kind"] == "Secret" { compareSecret(object, second: second, live: live, earlier: previous(object)) }
+            if live != nil, ChartHook(object) != nil, !object.isDefinition, AddonRecord.Reference(object).holdsData {
+                forecast.deletes.append(DeletedObject(object.objectTitle, holdsData: true))
+                forecast.addLoss(object.objectTitle, "is a hook, which Helm would delete with its data", consent: .deleteManifestData)
+            }
             guard object.isDefinition, let live else { continue }
             try await forecast.checkDefinition(live: live, in: release.cluster) { try new.completing(object) }
         }
@@ -177,8 +183,11 @@ package struct HelmChange: Sendable {
         let gone = (old?.outline ?? []).filter { ChartHook($0) == nil && wanted[AddonRecord.Reference($0).identity] == nil }
         try await forecast.addDeletions(of: gone, from: release, isUninstall: false, keepsVolumes: new.hasVolumes)
         guard forecast.rejection == nil else { return }
-        let patches = zip(touched, lives).map { ($0, $1 == nil ? nil : $0.mergePatch(since: earlier($0) ?? [:])) }
-        try await findRejections(among: patches, kinds: DefinedKind.all(in: definitions + touched))
+        let known = base?.objects.lastingObjects ?? [:]
+        let patches = zip(touched, lives).map {
+            ($0, $1 == nil ? nil : $0.mergePatch(since: known[AddonRecord.Reference($0).identity] ?? [:]))
+        }
+        try await findRejections(among: patches, kinds: earlier.kinds + DefinedKind.all(in: definitions + touched))
     }
 
     private mutating func compareSecret(_ secret: JSONValue, second: StoredObjects, live: JSONValue?, earlier: JSONValue?) {

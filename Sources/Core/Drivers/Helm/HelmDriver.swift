@@ -67,26 +67,34 @@ package struct HelmDriver: Driver {
     private func run(_ change: HelmChange, on release: HelmRelease, labels: [HelmRevision.Label: String?], context: StepContext)
         async throws
     {
-        for object in change.remains { try await release.cluster.delete(object) }
-        for object in change.remains {
-            try await ObjectWriter(release.cluster.access, state: release.state, context: context).waitUntilDeleted(object)
-        }
-        if let base = change.replacedBase { try await release.setStatus("superseded", of: base) }
+        let followsFailure = change.base?.followsFailure == true
+        if followsFailure { try await change.base?.record(in: release, upcoming: change.operation == .install ? change.manifest : "") }
+        for object in change.remains.outdated { try await release.cluster.delete(object) }
+        let writer = ObjectWriter(release.cluster.access, state: release.state, context: context)
+        for object in change.remains.outdated { try await writer.waitUntilDeleted(object) }
+        func patch() async throws { for (object, patch) in change.remains.patches { try await release.cluster.patch(object, patch) } }
+        // The old pods may need a Secret's keys for as long as hooks run, and for good if one fails.
+        let patchesLast = change.operation == .upgrade && change.hasHooksBefore
+        if !patchesLast { try await patch() }
         // An upgrade inherits labels, unless they are `null`.
         let pairs = labels.filter { $0.value != nil || change.operation == .upgrade }.map { "\($0.key.rawValue)=\($0.value ?? "null")" }
         var options = ["--labels", pairs.sorted().joined(separator: ",")]
         if release.entry?.helm.wait != false { options.append("--wait") }
+        if release.entry?.helm.waitForJobs == true { options.append("--wait-for-jobs") }
         if change.takesObjects { options.append("--take-ownership") }
         // The hooks of an installation have run already, and may initialize a database.
         if change.isMove { options.append("--no-hooks") }
-        try await release.runWatching(change.operation, change.chart, options, context: context)
+        try await release.runWatching(change.operation, change.chart, options, followsFailure: followsFailure, context: context)
+        if patchesLast { try await patch() }
     }
 
     private func uninstall(_ release: HelmRelease, in step: Step, planned: Int, context: StepContext) async throws -> StepOutcome {
         guard let newest = try await release.history().last, newest.isManaged else { return .unchanged }
         try await takeOver(newest, of: release, planned: planned, context: context)
+        let base = try await HelmBase(of: release, history: release.history(), parser: HelmObjects(of: release), checksCluster: true)
         try await ObjectForecast(uninstalling: release, overrides: overrides).requireSafe(asReviewedIn: step)
-        try await release.hideValues(of: newest)
+        // Helm would miss the objects that a failed upgrade has dropped, and fail at a kind that is gone.
+        try await base.record(in: release)
         try await release.label(newest, [.operation: HelmRevision.Operation.uninstall.label(of: newest.number)])
         try await release.runWatching(.uninstall, nil, ["--wait"], context: context)
         return .changed
@@ -95,7 +103,7 @@ package struct HelmDriver: Driver {
     private func disown(_ release: HelmRelease) async throws -> StepOutcome {
         // A rollback would bring back the labels of an old revision. The newest goes last, so that a rerun finds the rest.
         let labeled = try await release.history().filter { $0[.operation] != nil }
-        if let newest = labeled.last, newest.isInterrupted { try await release.setStatus("failed", of: newest) }
+        if let newest = labeled.last, newest.isInterrupted { try await release.change(newest, status: "failed") }
         let none = Dictionary(uniqueKeysWithValues: HelmRevision.Label.allCases.map { ($0, String?.none) })
         for revision in labeled { try await release.label(revision, none) }
         return labeled.isEmpty ? .unchanged : .changed
@@ -112,6 +120,6 @@ package struct HelmDriver: Driver {
         guard newest?.number == planned else { throw SlipwayError(stalePlan: "the release has another revision now") }
         guard let newest, newest.isPending else { return }
         context.progress("revision \(newest.number) was interrupted: marking it as failed")
-        try await release.setStatus("failed", of: newest)
+        try await release.change(newest, status: "failed")
     }
 }

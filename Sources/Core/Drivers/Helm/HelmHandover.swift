@@ -1,5 +1,5 @@
 import Addons
-import ClusterModel
+package import ClusterModel
 
 /// Decides whether a release may take over objects that exist already.
 struct HelmHandover {
@@ -71,7 +71,7 @@ struct HelmHandover {
 
 extension JSONValue {
     /// The `NAMESPACE/NAME` of the Helm release that a live object belongs to.
-    var helmRelease: String? {
+    package var helmRelease: String? {
         let annotations = self["metadata"]?["annotations"]
         guard let name = annotations?["meta.helm.sh/release-name"]?.text else { return nil }
         return "\(annotations?["meta.helm.sh/release-namespace"]?.text ?? "")/\(name)"

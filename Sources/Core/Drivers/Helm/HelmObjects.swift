@@ -16,7 +16,11 @@ struct HelmObjects {
 
     func objects(of content: HelmRelease.Content) async throws -> StoredObjects {
         let texts = [content.manifest ?? ""] + (content.hooks ?? []).compactMap(\.manifest)
-        return StoredObjects(try await renderer.objects(in: texts.joined(separator: "\n---\n"), for: inputs.request), from: inputs)
+        return try await objects(in: texts.joined(separator: "\n---\n"))
+    }
+
+    func objects(in text: String) async throws -> StoredObjects {
+        StoredObjects(try await renderer.objects(in: text, for: inputs.request), from: inputs)
     }
 }
 

@@ -6,14 +6,15 @@ import Foundation
 extension HelmRelease {
     /// Runs Helm, and reports what keeps the release from becoming ready. An interrupt stops Helm, as it ends every other wait.
     func runWatching(
-        _ operation: HelmRevision.Operation, _ chart: (files: [String: Data], values: JSONValue)?, _ options: [String], context: StepContext
+        _ operation: HelmRevision.Operation, _ chart: (files: [String: Data], values: JSONValue)?, _ options: [String],
+        followsFailure: Bool = false, context: StepContext
     ) async throws {
         let doing = "helm \(operation.rawValue)"
         context.progress("waiting for \(doing)")
         do {
             try await withThrowingTaskGroup(of: Void.self) { group in
                 group.addTask { try await run(operation, chart, options) }
-                group.addTask { try await watch(doing, context: context) }
+                group.addTask { try await watch(doing, followsFailure: followsFailure, context: context) }
                 defer { group.cancelAll() }
                 try await group.next()
             }
@@ -31,13 +32,21 @@ extension HelmRelease {
     }
 
     /// Never returns. Throws once the API has been unreachable for the release's timeout, because Helm may wait for it forever.
-    private func watch(_ doing: String, context: StepContext) async throws {
+    private func watch(_ doing: String, followsFailure: Bool, context: StepContext) async throws {
         let lines = ProgressOnChange(context.progress)
         var lastResponse = context.run.now()
+        var replaced: Set<String> = []
         while true {
             try await context.run.pause(.seconds(10))
             do {
-                let reason = try await obstacle(among: try await unreadyPods())
+                let pods = try await unreadyPods()
+                for pod in pods where followsFailure && !replaced.contains(pod.name) {
+                    guard try await blocksStatefulSet(pod) else { continue }
+                    context.progress("deleting \(pod.title), which a failed revision has left")
+                    try await cluster.delete(pod.reference)
+                    replaced.insert(pod.name)
+                }
+                let reason = try await obstacle(among: pods)
                 lastResponse = context.run.now()
                 if let reason { lines.report("waiting for \(doing): \(TerminalText.clean(reason))") }
             } catch var error as SlipwayError {
@@ -49,6 +58,16 @@ extension HelmRelease {
                 throw error
             }
         }
+    }
+
+    /// A StatefulSet waits until a pod is ready before it replaces it, even if the pod's outdated template is the problem.
+    private func blocksStatefulSet(_ pod: PodObservation) async throws -> Bool {
+        guard let owner = pod.controller, owner.kind == "StatefulSet", !pod.isStarting,
+            let set = try await cluster.get(path: "/apis/apps/v1/namespaces/\(namespace)/statefulsets/\(owner.name)"),
+            set.helmRelease == id, let strategy = set["spec"]?["updateStrategy"], let wanted = set["status"]?["updateRevision"]?.text
+        else { return false }
+        let rollsAll = strategy["type"] == "RollingUpdate" && strategy["rollingUpdate"]?["partition"]?.number ?? 0 == 0
+        return rollsAll && pod.labels["controller-revision-hash"] != wanted
     }
 
     /// Charts put the release's name into the names or labels of their objects.

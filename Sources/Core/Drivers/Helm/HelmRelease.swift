@@ -55,11 +55,6 @@ package struct HelmRelease: Sendable {
 
     func content(of revision: HelmRevision) async throws -> Content { try decode(Content.self, try await json(of: revision)) }
 
-    /// Teaches the filter a revision's values, which the spec may no longer have.
-    func hideValues(of revision: HelmRevision) async throws {
-        cluster.run.secretFilter.add(values: try await content(of: revision).config ?? .null)
-    }
-
     /// A nil value removes the label.
     func label(_ revision: HelmRevision, _ labels: [HelmRevision.Label: String?]) async throws {
         let members = Dictionary(uniqueKeysWithValues: labels.map { ($0.key.rawValue, $0.value.map(JSONValue.string) ?? .null) })
@@ -67,8 +62,10 @@ package struct HelmRelease: Sendable {
     }
 
     /// Helm has no command for this.
-    func setStatus(_ status: String, of revision: HelmRevision) async throws {
-        let changed = try decode(JSONValue.self, try await json(of: revision)).merging(["info": ["status": .string(status)]])
+    func change(_ revision: HelmRevision, status: String? = nil, manifest: String? = nil) async throws {
+        let status = status ?? revision.status
+        var changed = try decode(JSONValue.self, try await json(of: revision)).merging(["info": ["status": .string(status)]])
+        if let manifest { changed = changed.merging(["manifest": .string(manifest)]) }
         let packed = Data(try Gzip.compress([UInt8](try JSONEncoder().encode(changed)))).base64EncodedData().base64EncodedString()
         try await cluster.patch(
             path: revision.path, ["metadata": ["labels": ["status": .string(status)]], "data": ["release": .string(packed)]])
@@ -105,8 +102,9 @@ package struct HelmRelease: Sendable {
         let program = try Self.require(program)
         var arguments = [operation.rawValue, name, "--namespace", namespace, "--timeout", "\(timeout)"] + options
         if operation != .uninstall {
-            // Slipway applies the CRDs. A chart's schema can refer to any URL or file, which Helm would fetch to validate the values.
-            arguments += ["--skip-crds", "--skip-schema-validation", operation == .install ? "--replace" : "--reset-values"]
+            // Slipway applies the CRDs.
+            arguments += ["--skip-crds", operation == .install ? "--replace" : "--reset-values"]
+            if chart.map({ ChartContents($0.files).hasOnlyLocalSchemas }) != true { arguments.append("--skip-schema-validation") }
             // Server-side apply rejects changes that many charts make, and Helm 3 doesn't have it.
             if try await program.majorVersion() > 3 { arguments.append("--server-side=false") }
         }

@@ -6,9 +6,10 @@ extension ObjectForecast {
     /// Creates the forecast for uninstalling a release.
     package init(uninstalling release: HelmRelease, overrides: DrainOverrides) async throws {
         self.init(spec: release.state.desired.spec, overrides: overrides)
-        guard let newest = try await release.history().last else { return }
+        let history = try await release.history()
+        guard let newest = history.last else { return }
         let content = try await release.content(of: newest)
-        let all = try await HelmObjects(of: release).objects(of: content).outline.filter { ChartHook($0) == nil }
+        let all = try await HelmBase(of: release, history: history, parser: HelmObjects(of: release)).objects.outline
         objects = [("pre-delete", "before"), ("post-delete", "after")].flatMap { event, moment in
             (content.hooks ?? []).filter { $0.events?.contains(event) == true }.map {
                 ObjectChange("\($0.kind ?? "") \(release.namespace)/\($0.name ?? "")", .hook, detail: "\(moment) uninstalling")
@@ -36,6 +37,7 @@ extension ObjectForecast {
             }
             let hasPassword = reference.kind == "Secret" && !live.irreplaceableData.isEmpty
             deletes.append(DeletedObject(title, holdsData: reference.holdsData || hasPassword))
+            deletedByHelm.append(live)
             if reference.holdsData { addLoss(title, "would be deleted with its data", consent: .deleteManifestData) }
             if hasPassword, keepsVolumes {
                 addLoss(title, "would be deleted, although the release's volumes may need its passwords", consent: .deleteManifestData)

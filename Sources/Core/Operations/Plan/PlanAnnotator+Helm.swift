@@ -12,7 +12,7 @@ extension PlanAnnotator {
                 .failed, at: Address(.cluster, state.name), doing: "listing the Helm releases", cause: failure,
                 hint: "to work only on the machines: \(slipway: "rolling-update cluster \(state.name)", isLiteral: true)")
         }
-        let all = HelmStatus.all(in: desired.spec, releases: seen.cluster.helmReleases, apiHost: state.network?.apiAddress)
+        let all = HelmStatus.all(in: desired.spec, releases: seen.cluster.helmReleases, state: state)
         // A repair of the control plane must work without Helm, so an unreadable release counts only if its entry has changed.
         let isUnread = state.etcd.isInitialised && seen.cluster.api.status != .ready
         guard isUnread ? desired.spec.helmReleases != state.desired.spec.helmReleases : all.contains(where: \.status.needsHelm) else {
@@ -21,29 +21,39 @@ extension PlanAnnotator {
         _ = try await HelmRelease.require(open.infrastructure.helm).majorVersion()
     }
 
-    /// Adds to each step of a Helm release what it does to the release's objects.
+    /// Adds to each step of a Helm release what it does to the release's objects, and puts the steps into an order that works.
     func addingHelmForecast(to plan: Plan) async throws -> Plan {
-        let indices = plan.steps.indices.filter { [.applyRelease, .uninstallRelease].contains(plan.steps[$0].action.name) }
-        let located = state.showing(desired).refreshed(by: seen.cloud)
-        let forecasts = try await indices.concurrentMap(atOnce: 4) { index -> ObjectForecast in
-            let step = plan.steps[index]
-            do {
-                guard seen.cluster.api.status == .ready else { return Self.forecastWithoutCluster(step, spec: desired.spec, drain: drain) }
-                let release = try await HelmRelease(
-                    step.address.name, state: located, api: open.clients.api, program: open.infrastructure.helm, run: open.context.run)
-                if step.action.name == .uninstallRelease { return try await ObjectForecast(uninstalling: release, overrides: drain) }
-                let follows = plan.steps[..<index].contains { [.applyAddon, .applyRelease].contains($0.action.name) }
-                return try await HelmChange(of: release, overrides: drain, followsOtherChanges: follows) {
-                    try await open.clients.objects.renderings()
-                }.forecast
-            } catch let error as SlipwayError {
-                throw error.at(step.address)
-            }
+        var plan = advisingReleasesFirst(plan)
+        let slots = plan.steps.indices.filter { plan.steps[$0].address.kind == .release }
+        guard let first = slots.first else { return plan }
+        var turns = slots.map {
+            HelmSequence.Turn(step: plan.steps[$0], forecast: Self.forecastWithoutCluster(plan.steps[$0], spec: desired.spec, drain: drain))
         }
+        if seen.cluster.api.status == .ready {
+            let sequence = HelmSequence(open: open, state: state.showing(desired).refreshed(by: seen.cloud), seen: seen, drain: drain)
+            turns = try await sequence.turns(of: slots.map { plan.steps[$0] }, after: Array(plan.steps[..<first]))
+        }
+        var after = plan.steps[first].after
+        for (slot, turn) in zip(slots, turns) {
+            plan.steps[slot] = turn.step
+            plan.steps[slot].after = after
+            after = [turn.step.id]
+            guard turn.step.action.name != .disownRelease else { continue }
+            turn.forecast.add(to: &plan.steps[slot])
+            plan.warnings += plan.steps[slot].warnings ?? []
+        }
+        return plan
+    }
+
+    /// Releases follow a roll, so the roll has to find room for the pods as they are now.
+    private func advisingReleasesFirst(_ plan: Plan) -> Plan {
+        let all = HelmStatus.all(in: desired.spec, releases: seen.cluster.helmReleases, state: state)
+        guard helmTurn == .afterRoll, all.contains(where: { $0.status == .outdated || $0.status == .toUninstall }) else { return plan }
+        let update: Advice = "\(slipway: "update cluster -f FILE --yes", isLiteral: true)"
         var plan = plan
-        for (index, forecast) in zip(indices, forecasts) {
-            forecast.add(to: &plan.steps[index])
-            plan.warnings += plan.steps[index].warnings ?? []
+        for (index, outage) in (plan.outages ?? []).enumerated() where outage.cause == .noRoom {
+            let advice: Advice = "if a Helm release of this change needs less room, apply that first: \(update)"
+            plan.outages?[index].remedy = [outage.remedy, advice].compactMap(\.self).joined(separator: "; ")
         }
         return plan
     }

@@ -49,7 +49,18 @@ struct RunBounds: Sendable {
             let restarted = plan.targets(of: .installContent).filter { planned.seen.hosts[$0]?.facts?.specDigest != nil }
             found += restarted.subtracting(drainable).subtracting(restarts).sorted().map { "restart services on \($0)" }
         }
+        found += excessReleases(of: planned)
         return found + Set(plan.objectsLosingData).subtracting(limits.deletesObjects).sorted().map { "delete \($0)" }
+    }
+
+    /// Someone else's change of a release, such as a rollback in an incident, is undone only by a plan that shows it.
+    private func excessReleases(of planned: Planned) -> [String] {
+        guard let allowed = limits.releases else { return [] }
+        return planned.plan.steps.filter { $0.address.kind == .release }.compactMap { step in
+            let (id, newest) = (step.address.name, planned.seen.cluster.helmReleases?[step.address.name])
+            let isOwn = newest.map { $0.isOwn || $0.isResult(of: .uninstall) } == true
+            return isOwn || allowed[id] == newest?.number ?? 0 ? nil : "change the Helm release \(id), which was changed outside Slipway"
+        }
     }
 
     /// A machine of the command that is gone again, for example because its zone was full, doesn't count.
@@ -81,6 +92,12 @@ extension PlanLimits {
             deletes: Array(deleted.subtracting(choices.flatMap(\.among))), deletesObjects: plan.objectsLosingData)
         self.choices = choices.isEmpty ? nil : choices
         creates = plan.newMachines.countsByPool
+        let revisions = whole.seen.cluster.helmReleases
+        let statuses = HelmStatus.all(in: whole.desired.spec, releases: revisions, state: whole.state)
+        if !statuses.isEmpty, whole.seen.cluster.api.status == .ready {
+            let due = statuses.filter { !$0.status.matchesSpec }
+            releases = Dictionary(due.map { ($0.id, revisions?[$0.id]?.number ?? 0) }) { $1 }
+        }
         if whole.knowsLaterStages { restarts = plan.targets(of: .installContent).subtracting(added).subtracting(deleted).sorted() }
     }
 

@@ -1,6 +1,7 @@
 import Addons
 public import ClusterModel
 import Crypto
+import Drivers
 package import PKI
 
 extension Cluster {
@@ -211,7 +212,7 @@ private struct ManifestRendering {
 extension StoredObjects {
     fileprivate func installsTheSame(as other: StoredObjects?) -> Bool {
         guard let other, let chart else { return other?.chart == nil && other?.outline == outline && other?.schemas == schemas }
-        return chart.files == other.chart?.files && inputs.request == other.inputs.request
+        return ChartContents(chart.files) == other.chart.map { ChartContents($0.files) } && inputs.request == other.inputs.request
             && (inputs.settings.crds ?? .create) == (other.inputs.settings.crds ?? .create)
     }
 }

@@ -143,7 +143,7 @@ extension Validation.View {
     }
 
     var helmReleases: [(id: String, status: HelmStatus)] {
-        HelmStatus.all(in: desired.spec, releases: observation.cluster.helmReleases, apiHost: state.network?.apiAddress)
+        HelmStatus.all(in: desired.spec, releases: observation.cluster.helmReleases, state: state)
     }
 
     func addons() -> Condition {

@@ -45,14 +45,17 @@ public enum HelmStatus: Sendable, Equatable {
 
     /// Returns the status of each release that the spec lists or that Slipway manages. Those that left the spec come first, in the order
     /// to uninstall them in.
-    public static func all(in spec: ClusterSpec, releases: [String: HelmRevision]?, apiHost: String?) -> [(id: String, status: HelmStatus)]
-    {
+    public static func all(in spec: ClusterSpec, releases: [String: HelmRevision]?, state: ClusterState) -> [(
+        id: String, status: HelmStatus
+    )] {
         let entries = spec.helmReleases ?? []
         let listed = Set(entries.map(\.releaseID))
         func rank(_ revision: HelmRevision) -> (Int, String) { (revision[.position].flatMap { Int($0) } ?? 0, revision.id) }
         let gone = (releases ?? [:]).values.filter { $0.isManaged && !listed.contains($0.id) }.sorted { rank($0) > rank($1) }
-        return gone.map { ($0.id, .toUninstall) }
-            + entries.map { ($0.releaseID, HelmStatus(of: $0, newest: releases?[$0.releaseID], apiHost: apiHost)) }
+        // A restore brings back the labels of a release that was let go.
+        let letGo = state.unmanagedReleases(following: spec)
+        return gone.map { ($0.id, letGo.contains($0.id) ? .toDisown : .toUninstall) }
+            + entries.map { ($0.releaseID, HelmStatus(of: $0, newest: releases?[$0.releaseID], apiHost: state.network?.apiAddress)) }
     }
 
     /// An address may be too long for a label.

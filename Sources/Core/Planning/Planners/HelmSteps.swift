@@ -19,7 +19,7 @@ struct HelmSteps {
     init(_ input: PlanningInput) {
         self.input = input
         let all = HelmStatus.all(
-            in: input.desired.spec, releases: input.observation.cluster.helmReleases, apiHost: input.state.network?.apiAddress)
+            in: input.desired.spec, releases: input.observation.cluster.helmReleases, state: input.state)
         due = input.observation.cluster.helmFailure == nil ? all.filter { !$0.status.matchesSpec } : []
     }
 

@@ -78,6 +78,7 @@ public struct StateRebuild: Sendable {
         if state.etcd.isBehind(old.etcd) { state.etcd = old.etcd }
         state.highWater.merge(old.highWater) { max($0, $1) }
         state.formerHosts = state.formerHosts ?? old.formerHosts
+        state.unmanagedReleases = old.unmanagedReleases
     }
 
     private mutating func enter(_ entry: MachineEntry) {

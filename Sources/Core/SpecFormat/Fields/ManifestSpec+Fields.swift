@@ -39,6 +39,7 @@ extension ManifestSpec {
             "crds", \.settings.crds, .choice("policy for CRDs"),
             "For the chart's crds folder: create those that are missing, update all, or skip. Default: create."),
         SpecField("wait", \.helm.wait, .flag, "Whether Helm waits until the release's objects are ready. Default: true."),
+        SpecField("waitForJobs", \.helm.waitForJobs, .flag, "Whether Helm also waits until its Jobs have succeeded. Default: false."),
         SpecField(
             "timeout", \.helm.timeout, .duration,
             "How long Helm waits for each hook, and for the objects. Default: \(HelmOptions.defaultTimeout)."),

@@ -65,6 +65,9 @@ extension SpecRules {
                 error(path, "the entry \(other) has the same release and namespace", "keep only one of them")
             }
             if release.settings.chart == nil { error(path, "the entry has no chart", "for example, chart: charts/shop") }
+            if release.helm.waitForJobs == true, release.helm.wait == false {
+                error(path.field("waitForJobs"), "Helm waits for nothing with wait: false", "remove one of the two fields")
+            }
             if release.helm.timeout == Seconds(0) {
                 error(path.field("timeout"), "Helm needs some time", "to skip waiting, write wait: false")
             }

@@ -49,7 +49,11 @@ public enum StateJSONSchema {
                 "account": SchemaBuilder.text("The account or the host that its machines were created in."),
                 "rolling": ordinals, "restoring": restore, "begunPlan": SchemaBuilder.text("Digest of the plan file that was begun last."),
                 "issuers": issuers, "formerHosts": SchemaBuilder.list(of: hostRecord, "The user's hosts that have left the cluster."),
-            ], optional: ["network", "movingTo", "account", "rolling", "restoring", "begunPlan", "issuers", "formerHosts"])
+                "unmanagedReleases": SchemaBuilder.list(of: SchemaBuilder.text("NAMESPACE/NAME"), "The Helm releases that were let go."),
+            ],
+            optional: [
+                "unmanagedReleases", "network", "movingTo", "account", "rolling", "restoring", "begunPlan", "issuers", "formerHosts",
+            ])
     }
 
     private static var hostRecord: JSONValue {

@@ -31,3 +31,14 @@ public struct DefinedKind: Sendable, Equatable {
         Set(kinds.filter(\.isClusterScoped).map { "\($0.group)/\($0.kind)" }).sorted()
     }
 }
+
+extension JSONValue {
+    /// The API path that lists a CRD's objects. The stored version needs no conversion webhook.
+    package var pathOfDefinedObjects: String? {
+        let served = (self["spec"]?["versions"]?.elements ?? []).filter { $0["served"] != false }
+        guard let group = self["spec"]?["group"]?.text, let plural = self["spec"]?["names"]?["plural"]?.text,
+            let version = (served.first { $0["storage"] == true } ?? served.first)?["name"]?.text
+        else { return nil }
+        return "/apis/\(group)/\(version)/\(plural)"
+    }
+}

@@ -24,7 +24,9 @@ extension StoredObjects {
             }
             let hasNewSchema = object.isDefinition && schemas[reference.name] != installed?.schemas[reference.name]
             guard before != object || hasNewSchema else { continue }
-            let paths = object.changedPaths(since: before).sorted()
+            // A chart's new version changes the labels of every object, which would crowd out the other fields.
+            let sorted = object.changedPaths(since: before).sorted()
+            let paths = sorted.filter { !$0.contains(".metadata.labels.") } + sorted.filter { $0.contains(".metadata.labels.") }
             let fields = (hasNewSchema ? [".spec.versions"] : []) + paths
             let rest = fields.count > Self.shownFields ? " and \(fields.count - Self.shownFields) more" : ""
             let detail = TerminalText.clean(fields.prefix(Self.shownFields).joined(separator: ", ") + rest)

@@ -32,7 +32,7 @@ extension Inspect {
         let spec = state.desired.spec
         let version = state.heldVersion ?? spec.kubernetesVersion
         let known = Addon.all(on: spec.cloud.provider, with: spec.kubernetesVersion).map(\.name)
-        let releases = HelmStatus.all(in: spec, releases: HelmRevision.newest(among: revisions), apiHost: state.network?.apiAddress)
+        let releases = HelmStatus.all(in: spec, releases: HelmRevision.newest(among: revisions), state: state)
         let addons: [AddonSummary] = Set(known + there.keys + wanted.map(\.name)).sorted().map { name in
             let images =
                 version.flatMap { Addon.named(name, on: spec.cloud.provider)?.images($0, tags: spec.assets.versions(for: $0).images) } ?? []

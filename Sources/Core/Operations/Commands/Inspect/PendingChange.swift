@@ -22,7 +22,7 @@ extension PendingChange {
     }
 
     static func helmReleases(of state: ClusterState, seen: Observation) -> [PendingChange] {
-        HelmStatus.all(in: state.desired.spec, releases: seen.cluster.helmReleases, apiHost: state.network?.apiAddress)
+        HelmStatus.all(in: state.desired.spec, releases: seen.cluster.helmReleases, state: state)
             .filter { !$0.status.matchesSpec }
             .map { PendingChange(command: Plan.Intent.update.rawValue, summary: "change the Helm release \($0.id) (\($0.status.summary))") }
     }
