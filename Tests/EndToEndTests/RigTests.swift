@@ -15,7 +15,9 @@ struct RigTests {
     private static let dailyChartStories = ["same-as-helm", "release-loses-nothing"]
     private static let otherChartStories = [
         "adopt-and-let-go", "killed-helm", "broken-release", "move-from-manifests", "manifests-use-a-release",
-        "failed-install-without-data", "rendered-keeps-passwords", "rendered-keeps-fields", "rejection-fails-the-plan",
+        "failed-install-without-data", "rendered-keeps-passwords", "rendered-keeps-fields", "rejection-fails-the-plan", "claim-as-a-hook",
+        "resumed-plan-keeps-a-rollback", "release-stays-let-go", "claims-and-secrets-are-judged", "release-needs-an-earlier-one",
+        "kind-is-gone", "rebuilt-dependency", "schema-and-jobs", "smaller-workers-and-requests", "failed-move-from-manifests",
     ]
 
     @Test("rolls keep applications available, or say beforehand that they won't")
@@ -31,6 +33,13 @@ struct RigTests {
     @Test("charts give the same objects as with Helm alone, and lose no data")
     func helmChartIsInstalledAsByHelm() async throws {
         try await run(["--speed", "4"] + Self.dailyChartStories + (TestDepth.isLong ? Self.otherChartStories : []))
+    }
+
+    @Test("after any history of commits, Helm releases are as a fresh installation would be", arguments: [3, 4])
+    func helmChartIsInstalledAfterFailures(version: Int) async throws {
+        let helm = version == 3 ? ["--helm", try #require(ProcessInfo.processInfo.environment["SLIPWAY_TEST_HELM3"])] : []
+        let seeds = TestDepth.isLong ? Array(1...200) : version == 3 ? [3] : [1, 10]
+        try await run(helm + ["--speed", "4", "--lanes", TestDepth.isLong ? "3" : "1"] + seeds.map { "history-\($0)" })
     }
 
     private func run(_ trials: [String]) async throws {

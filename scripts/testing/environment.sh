@@ -14,7 +14,7 @@ start_installs() {
   start_job python "$artifacts/python.log" "$root/scripts/python/python-env"
   start_job python-s3 "$artifacts/python-s3.log" "$root/scripts/python/python-env" s3
   # shellcheck disable=SC2016 # a script for another shell
-  start_job tools "$artifacts/tools.log" sh -c 'for name in helm seaweedfs traefik; do "$0" $name || :; done' "$root/scripts/tool"
+  start_job tools "$artifacts/tools.log" sh -c 'for name in helm helm3 seaweedfs traefik; do "$0" $name || :; done' "$root/scripts/tool"
 }
 
 start_assets() { start_job assets "$artifacts/assets.log" "$root/scripts/prepare/assets"; }
@@ -91,6 +91,9 @@ find_tool() {
 
 find_tools() {
   local tool
+  # Helm 4 comes later, and so first on PATH.
+  find_tool helm3 helmChartIsInstalledAfterFailures || return 1
+  export SLIPWAY_TEST_HELM3=${tool:+$tool/bin}
   find_tool helm helmChartIsInstalled || return 1
   find_tool seaweedfs || return 1
   export SLIPWAY_TEST_SEAWEEDFS=${tool:+$tool/bin/weed}
