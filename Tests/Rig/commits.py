@@ -14,6 +14,7 @@ GOOD: dict[str, list[object]] = {
     "note": ["first", "second"], "variable": ["COLOR", "REGION"], "port": [9090, 9091], "mount": ["/cache", "/scratch"],
     "settings": ["plain", "fancy"], "token": ["token-one", "token-two"], "verbs": [["get", "list"]], "cpu": ["0.01", "0.02"],
     "probe": [{"exec": {"command": ["true"]}}, {"httpGet": {"port": 80}}], "recreate": [True], "database": [True],
+    "account": ["reader"],
     "widget": [{"size": "s"}, {"size": "s", "public": True, "backup": {"to": "wrong"}}, {"size": "m", "backup": {"at": "night"}},
                {"size": "l", "zones": ["a", "b"]}],
 }

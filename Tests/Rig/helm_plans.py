@@ -3,7 +3,7 @@
 import json
 import os
 
-from api import Object, wait_until
+from api import Object, is_ready, wait_until
 from charts import Charts
 from cluster import Cluster
 from stories import story
@@ -171,3 +171,44 @@ def smaller_workers_and_requests(cluster: Cluster) -> None:
     charts.run("update", "--yes")
     charts.run("reconcile", "--yes")
     assert set(cluster.workers().values()) == {"small"}
+
+
+@story
+def object_is_handed_over(cluster: Cluster) -> None:
+    charts = Charts(cluster)
+
+    def commit(owner: str) -> list[Object]:
+        shared = core("ConfigMap", "shared", data={"a": "b"})
+        return [write_chart(charts, name, core("ConfigMap", name), *[shared] * (name == owner)) for name in ("first", "second")]
+
+    charts.update(helmReleases=commit("second"))
+    before = charts.uid("ConfigMap", "shared")
+    assert charts.update(helmReleases=commit("first"), code=77).says("meta.helm.sh/release-name=first")
+    cluster.api.send("PATCH", f"{charts.path('ConfigMap')}/shared", {"metadata": {"annotations": {"meta.helm.sh/release-name": "first"}}})
+    charts.update(helmReleases=commit("first"))
+    assert charts.uid("ConfigMap", "shared") == before
+
+
+@story
+def reverts_that_helm_misses(cluster: Cluster) -> None:
+    charts = Charts(cluster)
+
+    def commit(version: str, app: str, pod: Object, **scaling: object) -> None:
+        template = pod_template(app)
+        template["metadata"]["labels"]["part"] = "db"
+        template["spec"] |= pod
+        spec = {"selector": {"matchLabels": {"part": "db"}}, "template": template}
+        target = {"scaleTargetRef": {"apiVersion": "apps/v1", "kind": "StatefulSet", "name": "db"}, "maxReplicas": 2, **scaling}
+        objects = [
+            {"apiVersion": "apps/v1", "kind": "StatefulSet", "metadata": {"name": "db"}, "spec": spec},
+            {"apiVersion": f"autoscaling/{version}", "kind": "HorizontalPodAutoscaler", "metadata": {"name": "db"}, "spec": target}]
+        charts.update(helmReleases=[write_chart(charts, "store", *objects) | {"wait": False}])
+
+    commit("v1", "web", {})
+    wait_until("the pod is ready", lambda: any(map(is_ready, cluster.pods("web"))))
+    commit("v2", "broken", {"serviceAccountName": "reader"}, behavior={"scaleDown": {"selectPolicy": "Disabled"}})
+    wait_until("the pod fails", lambda: any("containerStatuses" in pod["status"] for pod in cluster.pods("broken")))
+    commit("v1", "web", {})
+    assert not cluster.pods("broken") and "serviceAccountName" not in charts.get("StatefulSet", "db")["spec"]["template"]["spec"]
+    autoscaler = cluster.api.send("GET", f"/apis/autoscaling/v2/namespaces/{charts.namespace}/horizontalpodautoscalers/db")
+    assert "behavior" not in autoscaler["spec"]

@@ -6,54 +6,84 @@ import Foundation
 /// another one, and Helm would neither remove nor revert what it doesn't know of.
 struct HelmBase {
     private(set) var objects: StoredObjects
-    /// Whether a revision has failed since the last one that Slipway completed.
-    let followsFailure: Bool
-    /// Each object's versions since then.
-    private(set) var versions: [AddonRecord.Reference: [JSONValue]] = [:]
+    /// Whether the objects come from the cluster, so that Helm has to be told of them.
+    private(set) var isRebuilt = false
+    /// The revisions since the last one that Slipway completed, or only the newest if none of them has failed.
+    private(set) var revisions: [StoredObjects] = []
     /// The objects that the release has taken over from `manifests`, and that may be in use although it has never succeeded.
     private(set) var takenOver: Set<AddonRecord.Reference> = []
-    private var manifest: String
+    private let hasSucceeded: Bool
+    private let parser: HelmObjects
+    private var documents: [JSONValue] = []
 
     /// - Parameter history: the revisions, oldest first. There must be one.
-    /// - Parameter checksCluster: whether to leave out the objects that are gone, even if nothing has failed.
-    init(of release: HelmRelease, history: [HelmRevision], parser: HelmObjects, checksCluster: Bool = false) async throws {
+    init(of release: HelmRelease, history: [HelmRevision], parser: HelmObjects) async throws {
         let settled = history.lastIndex { $0.isOwn && $0.hasSucceeded } ?? history.lastIndex(where: \.isDeployed)
         let recent = Array(history[(settled ?? 0)...])
-        followsFailure = !recent.allSatisfy(\.hasSucceeded)
-        let contents = try await (followsFailure ? recent : recent.suffix(1)).concurrentMap { try await release.content(of: $0) }
-        // Old pods and patches still have these values.
-        for content in contents { release.cluster.run.secretFilter.add(values: content.config ?? .null) }
-        manifest = contents.last?.manifest ?? ""
-        objects = try await parser.objects(in: manifest)
-        var trusted: Set<AddonRecord.Reference> = []
-        for (index, content) in contents.enumerated() {
-            let parsed = try await parser.objects(in: content.manifest ?? "")
-            for object in parsed.outline {
-                let identity = AddonRecord.Reference(object).identity
-                versions[identity, default: []].append(followsFailure || checksCluster ? try parsed.completing(object) : object)
-                if index == 0, settled != nil { trusted.insert(identity) }
-            }
+        let followsFailure = !recent.allSatisfy(\.hasSucceeded)
+        for content in try await (followsFailure ? recent : recent.suffix(1)).concurrentMap({ try await release.content(of: $0) }) {
+            // Old pods and patches still have these values.
+            release.cluster.run.secretFilter.add(values: content.config ?? .null)
+            revisions.append(try await parser.objects(in: content.manifest ?? ""))
         }
-        guard followsFailure || checksCluster else { return }
-        let sorted = versions.sorted { $0.key.title < $1.key.title }
-        let lives = try await sorted.compactMap(\.value.last).concurrentMap { try await release.cluster.get($0) }
-        manifest = ""
-        for case (let (identity, all), let live?) in zip(sorted, lives) {
-            // A failed revision may never have created the object, so that this one is someone else's.
-            guard live.helmRelease.map({ $0 == release.id }) ?? trusted.contains(identity) else { continue }
-            if live.addon != nil { takenOver.insert(identity) }
-            let json = try JSONEncoder.stable().encode(live.limited(to: all).withStringData)
-            manifest += "---\n\(String(decoding: json, as: UTF8.self))\n"
-        }
-        objects = try await parser.objects(in: manifest)
+        (self.parser, hasSucceeded, objects) = (parser, settled != nil, revisions[revisions.count - 1])
+        if followsFailure { try await rebuild(from: release) }
     }
 
-    /// Stores the objects in the newest revision, and makes Helm start from that.
+    /// Takes the objects from the cluster, without those that are gone or someone else's.
+    mutating func rebuild(from release: HelmRelease) async throws {
+        guard !isRebuilt else { return }
+        let all = try revisions.flatMap { revision in try revision.outline.map(revision.completing) }
+        let versions = Dictionary(grouping: all) { AddonRecord.Reference($0).identity }.sorted { $0.key.title < $1.key.title }
+        let lives = try await versions.compactMap(\.value.last).concurrentMap { try await release.cluster.get($0) }
+        let settled = hasSucceeded ? revisions[0].lastingObjects : [:]
+        for case (let (identity, all), let live?) in zip(versions, lives) {
+            // A failed revision may never have created the object.
+            guard live.helmRelease.map({ $0 == release.id }) ?? (settled[identity] != nil) else { continue }
+            if live.addon != nil { takenOver.insert(identity) }
+            documents.append(live.limited(to: all).withStringData)
+        }
+        (objects, isRebuilt) = (try await parser.objects(in: Self.manifest(of: documents)), true)
+    }
+
+    /// Prepares for the cases in which Helm would go wrong even after a success.
+    mutating func prepare(for new: StoredObjects, in release: HelmRelease) async throws {
+        let wanted = new.lastingObjects
+        // Helm deletes an object that leaves the chart, even if it has been handed over to another release.
+        let leaving = objects.outline.filter { wanted[AddonRecord.Reference($0).identity] == nil }
+        let owners = try await leaving.concurrentMap { try await release.cluster.get($0)?.helmRelease }
+        // Kubernetes fills a removed `serviceAccountName` in again from `serviceAccount`, which Helm doesn't know of.
+        let losingAccount = objects.lastingObjects.filter { wanted[$0]?.hasServiceAccount == false && $1.hasServiceAccount }
+        guard owners.contains(where: { $0 != nil && $0 != release.id }) || !losingAccount.isEmpty else { return }
+        try await rebuild(from: release)
+        documents = documents.map { losingAccount[AddonRecord.Reference($0).identity] == nil ? $0 : $0.withOldServiceAccountField }
+    }
+
+    /// Stores the rebuilt objects in the newest revision, and makes Helm start from that.
     /// - Parameter upcoming: a manifest that Slipway applies in part before Helm has recorded it.
     func record(in release: HelmRelease, upcoming: String = "") async throws {
         let history = try await release.history()
-        guard let newest = history.last else { return }
-        try await release.change(newest, manifest: manifest + upcoming)
+        guard isRebuilt, let newest = history.last else { return }
+        try await release.change(newest, manifest: Self.manifest(of: documents) + upcoming)
         for revision in history where revision.isDeployed && revision != newest { try await release.change(revision, status: "superseded") }
+    }
+
+    private static func manifest(of documents: [JSONValue]) throws -> String {
+        try documents.map { "---\n\(String(decoding: try JSONEncoder.stable().encode($0), as: UTF8.self))\n" }.joined()
+    }
+}
+
+extension JSONValue {
+    private static let waysToPods = ["spec", "template", "jobTemplate"]
+
+    fileprivate var hasServiceAccount: Bool {
+        self["serviceAccountName"]?.text?.isEmpty == false || Self.waysToPods.contains { self[$0]?.hasServiceAccount == true }
+    }
+
+    fileprivate var withOldServiceAccountField: JSONValue {
+        var result = members
+        result["serviceAccount"] = result["serviceAccountName"]
+        for key in Self.waysToPods where result[key]?.hasServiceAccount == true { result[key] = result[key]?.withOldServiceAccountField }
+        return .object(result)
     }
 }

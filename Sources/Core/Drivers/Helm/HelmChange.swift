@@ -71,16 +71,19 @@ package struct HelmChange: Sendable {
         release.cluster.run.secretFilter.add(texts: objects.secretTexts)
         manifest = new.manifest ?? ""
         hasHooksBefore = !ChartHook.all(in: objects.outline, .before, upgrade: operation == .upgrade).isEmpty
+        try await base?.prepare(for: objects, in: release)
         if let base {
             let wanted = objects.lastingObjects
-            dropsCustomResources = base.versions.contains { $1.contains { AddonRecord.Reference($0).isCustom } && wanted[$0] == nil }
+            dropsCustomResources = base.revisions.flatMap(\.outline).map(AddonRecord.Reference.init).contains {
+                $0.isCustom && wanted[$0.identity] == nil
+            }
             remains = HelmRemains(of: base, in: objects, isInstall: operation == .install)
             try await forecast.addDeletions(of: remains.outdated, from: release, isUninstall: false, keepsVolumes: objects.hasVolumes)
             let titles = Set(forecast.deletes.map(\.title))
             remains.outdated.removeAll { !titles.contains($0.objectTitle) }
         }
         try await compare(objects, second, with: operation == .upgrade ? base?.objects : nil, renderings: renderings)
-        guard let newest, !newest.isOwn, newest.isDeployed, let base, !base.followsFailure else { return }
+        guard let newest, !newest.isOwn, newest.isDeployed, let base, !base.isRebuilt else { return }
         let content = try await release.content(of: newest)
         guard content.config ?? [:] == new.config ?? [:], content.chart?.metadata == new.chart?.metadata,
             objects.differences(from: base.objects).isSubset(of: objects.differences(from: second))

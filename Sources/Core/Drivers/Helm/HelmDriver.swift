@@ -26,6 +26,22 @@ package struct HelmDriver: Driver {
 
     /// - Parameter planned: the release's newest revision during planning.
     private func apply(_ release: HelmRelease, in step: Step, planned: Int?, context: StepContext) async throws -> StepOutcome {
+        let stuck = StuckPods(of: release, context: context)
+        do {
+            let outcome = try await attempt(release, in: step, planned: planned, stuck: stuck, context: context)
+            if release.entry?.helm.wait == false { try await stuck.delete() }
+            return outcome
+        } catch let error as SlipwayError where error.code == .failed {
+            // Helm 4 gives up as soon as it sees a pod that has failed.
+            try? await stuck.delete()
+            guard await !stuck.deleted.isEmpty, let newest = try await release.history().last, newest.isOwn else { throw error }
+            return try await attempt(release, in: step, planned: newest.number, stuck: stuck, context: context)
+        }
+    }
+
+    private func attempt(_ release: HelmRelease, in step: Step, planned: Int?, stuck: StuckPods, context: StepContext) async throws
+        -> StepOutcome
+    {
         let state = release.state
         let (newest, apiHost) = (try await release.history().last, state.network?.apiAddress)
         guard let entry = release.entry, HelmStatus(of: entry, newest: newest, apiHost: apiHost) != .installed else { return .unchanged }
@@ -53,7 +69,7 @@ package struct HelmDriver: Driver {
         if change.isInstalledAlready, let newest {
             try await release.label(newest, labels)
         } else {
-            try await run(change, on: release, labels: labels, context: context)
+            try await run(change, on: release, labels: labels, stuck: stuck, context: context)
         }
         let status = HelmStatus(of: entry, newest: try await release.history().last, apiHost: apiHost)
         guard status == .installed else {
@@ -64,11 +80,12 @@ package struct HelmDriver: Driver {
         return .changed
     }
 
-    private func run(_ change: HelmChange, on release: HelmRelease, labels: [HelmRevision.Label: String?], context: StepContext)
+    private func run(
+        _ change: HelmChange, on release: HelmRelease, labels: [HelmRevision.Label: String?], stuck: StuckPods, context: StepContext
+    )
         async throws
     {
-        let followsFailure = change.base?.followsFailure == true
-        if followsFailure { try await change.base?.record(in: release, upcoming: change.operation == .install ? change.manifest : "") }
+        try await change.base?.record(in: release, upcoming: change.operation == .install ? change.manifest : "")
         for object in change.remains.outdated { try await release.cluster.delete(object) }
         let writer = ObjectWriter(release.cluster.access, state: release.state, context: context)
         for object in change.remains.outdated { try await writer.waitUntilDeleted(object) }
@@ -84,14 +101,15 @@ package struct HelmDriver: Driver {
         if change.takesObjects { options.append("--take-ownership") }
         // The hooks of an installation have run already, and may initialize a database.
         if change.isMove { options.append("--no-hooks") }
-        try await release.runWatching(change.operation, change.chart, options, followsFailure: followsFailure, context: context)
+        try await release.runWatching(change.operation, change.chart, options, stuck: stuck, context: context)
         if patchesLast { try await patch() }
     }
 
     private func uninstall(_ release: HelmRelease, in step: Step, planned: Int, context: StepContext) async throws -> StepOutcome {
         guard let newest = try await release.history().last, newest.isManaged else { return .unchanged }
         try await takeOver(newest, of: release, planned: planned, context: context)
-        let base = try await HelmBase(of: release, history: release.history(), parser: HelmObjects(of: release), checksCluster: true)
+        var base = try await HelmBase(of: release, history: release.history(), parser: HelmObjects(of: release))
+        try await base.rebuild(from: release)
         try await ObjectForecast(uninstalling: release, overrides: overrides).requireSafe(asReviewedIn: step)
         // Helm would miss the objects that a failed upgrade has dropped, and fail at a kind that is gone.
         try await base.record(in: release)

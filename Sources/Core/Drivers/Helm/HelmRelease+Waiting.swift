@@ -7,14 +7,14 @@ extension HelmRelease {
     /// Runs Helm, and reports what keeps the release from becoming ready. An interrupt stops Helm, as it ends every other wait.
     func runWatching(
         _ operation: HelmRevision.Operation, _ chart: (files: [String: Data], values: JSONValue)?, _ options: [String],
-        followsFailure: Bool = false, context: StepContext
+        stuck: StuckPods? = nil, context: StepContext
     ) async throws {
         let doing = "helm \(operation.rawValue)"
         context.progress("waiting for \(doing)")
         do {
             try await withThrowingTaskGroup(of: Void.self) { group in
                 group.addTask { try await run(operation, chart, options) }
-                group.addTask { try await watch(doing, followsFailure: followsFailure, context: context) }
+                group.addTask { try await watch(doing, stuck: stuck, context: context) }
                 defer { group.cancelAll() }
                 try await group.next()
             }
@@ -32,21 +32,14 @@ extension HelmRelease {
     }
 
     /// Never returns. Throws once the API has been unreachable for the release's timeout, because Helm may wait for it forever.
-    private func watch(_ doing: String, followsFailure: Bool, context: StepContext) async throws {
+    private func watch(_ doing: String, stuck: StuckPods?, context: StepContext) async throws {
         let lines = ProgressOnChange(context.progress)
         var lastResponse = context.run.now()
-        var replaced: Set<String> = []
         while true {
             try await context.run.pause(.seconds(10))
             do {
-                let pods = try await unreadyPods()
-                for pod in pods where followsFailure && !replaced.contains(pod.name) {
-                    guard try await blocksStatefulSet(pod) else { continue }
-                    context.progress("deleting \(pod.title), which a failed revision has left")
-                    try await cluster.delete(pod.reference)
-                    replaced.insert(pod.name)
-                }
-                let reason = try await obstacle(among: pods)
+                try await stuck?.delete()
+                let reason = try await obstacle(among: try await unreadyPods())
                 lastResponse = context.run.now()
                 if let reason { lines.report("waiting for \(doing): \(TerminalText.clean(reason))") }
             } catch var error as SlipwayError {
@@ -60,18 +53,11 @@ extension HelmRelease {
         }
     }
 
-    /// A StatefulSet waits until a pod is ready before it replaces it, even if the pod's outdated template is the problem.
-    private func blocksStatefulSet(_ pod: PodObservation) async throws -> Bool {
-        guard let owner = pod.controller, owner.kind == "StatefulSet", !pod.isStarting,
-            let set = try await cluster.get(path: "/apis/apps/v1/namespaces/\(namespace)/statefulsets/\(owner.name)"),
-            set.helmRelease == id, let strategy = set["spec"]?["updateStrategy"], let wanted = set["status"]?["updateRevision"]?.text
-        else { return false }
-        let rollsAll = strategy["type"] == "RollingUpdate" && strategy["rollingUpdate"]?["partition"]?.number ?? 0 == 0
-        return rollsAll && pod.labels["controller-revision-hash"] != wanted
+    /// Most charts put the release's name into the names or labels of their objects.
+    private func isOwn(name: String, labels: [String: String]) -> Bool {
+        let workloads = (entry?.objects?.outline ?? []).map(AddonRecord.Reference.init).filter(\.isWorkload)
+        return name.contains(self.name) || labels.values.contains(self.name) || workloads.contains { name.hasPrefix("\($0.name)-") }
     }
-
-    /// Charts put the release's name into the names or labels of their objects.
-    private func isOwn(name: String, labels: [String: String]) -> Bool { name.contains(self.name) || labels.values.contains(self.name) }
 
     private func unreadyPods() async throws -> [PodObservation] {
         try await cluster.access.explainedPods(namespace: namespace)

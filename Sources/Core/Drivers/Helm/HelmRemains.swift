@@ -5,7 +5,7 @@ import ClusterModel
 struct HelmRemains {
     /// The objects of a failed installation to delete. The next one has no base, and so removes nothing from the objects that it finds.
     var outdated: [JSONValue] = []
-    /// Merge patches for those of them that may hold data or be in use, and for the keys that a Secret's `stringData` has lost.
+    /// Merge patches for those of them that may hold data or be in use, and for removed fields that Helm can't name, such as `stringData`.
     private(set) var patches: [(object: JSONValue, patch: JSONValue)] = []
 
     init() {}
@@ -24,6 +24,10 @@ struct HelmRemains {
                 let lost = (old["data"]?.members ?? [:]).filter { kept["data"]?[$0.key] == nil }.mapValues { _ in JSONValue.null }
                 let metadata = target["metadata"]?.mergePatch(since: old["metadata"] ?? [:]) ?? [:]
                 if !lost.isEmpty || isInstall { patches.append((old, ["metadata": isInstall ? metadata : [:], "data": .object(lost)])) }
+            } else if reference.kind == "HorizontalPodAutoscaler", old["apiVersion"] != kept["apiVersion"], !isInstall {
+                // Helm patches it in the new version, which can't name the fields that only the old one has.
+                let lost = (old["spec"]?.members ?? [:]).filter { kept["spec"]?[$0.key] == nil }.mapValues { _ in JSONValue.null }
+                patches.append((old, ["spec": .object(lost)]))
             } else if isInstall, reference.holdsData || reference.isCustom || base.takenOver.contains(reference.identity) {
                 if !old.isDefinition, kept != old { patches.append((old, target.mergePatch(since: old))) }
             } else if isInstall, !kept.removedPaths(since: old).isEmpty {

@@ -9,7 +9,9 @@ extension ObjectForecast {
         let history = try await release.history()
         guard let newest = history.last else { return }
         let content = try await release.content(of: newest)
-        let all = try await HelmBase(of: release, history: history, parser: HelmObjects(of: release)).objects.outline
+        var base = try await HelmBase(of: release, history: history, parser: HelmObjects(of: release))
+        try await base.rebuild(from: release)
+        let all = base.objects.outline
         objects = [("pre-delete", "before"), ("post-delete", "after")].flatMap { event, moment in
             (content.hooks ?? []).filter { $0.events?.contains(event) == true }.map {
                 ObjectChange("\($0.kind ?? "") \(release.namespace)/\($0.name ?? "")", .hook, detail: "\(moment) uninstalling")

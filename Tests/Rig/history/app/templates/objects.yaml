@@ -40,6 +40,9 @@ spec:
       annotations: {note: {{ . }}}
       {{- end }}
     spec:
+      {{- with $.Values.account }}
+      serviceAccountName: {{ . }}
+      {{- end }}
       containers:
         - name: main
           image: none.invalid/none
