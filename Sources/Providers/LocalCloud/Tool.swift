@@ -1,4 +1,5 @@
 import ClusterModel
+import Foundation
 import HostFiles
 import Subprocess
 import SystemPackage
@@ -7,6 +8,15 @@ import SystemPackage
 enum Tool {
     /// The folders searched for programs. Root's own PATH may not include all of them.
     static let folders = ["/usr/local/sbin", "/usr/local/bin", "/usr/sbin", "/usr/bin", "/sbin", "/bin"]
+
+    /// A fixed PATH, the C locale and the loader's settings. The rest of the environment may have the operator's credentials.
+    private static var variables: [Environment.Key: String] {
+        var variables: [Environment.Key: String] = ["PATH": folders.joined(separator: ":"), "LC_ALL": "C"]
+        for (name, value) in ProcessInfo.processInfo.environment where name.hasPrefix("LD_") {
+            variables[Environment.Key(stringLiteral: name)] = value
+        }
+        return variables
+    }
 
     static func locate(_ name: String) -> String? {
         folders.lazy.map { "\($0)/\(name)" }.first { disk.exists($0) }
@@ -23,8 +33,7 @@ enum Tool {
         }
     }
 
-    /// Runs the program and returns its outcome, whatever its exit status. By default it inherits the environment, with a fixed PATH and
-    /// the C locale.
+    /// Runs the program and returns its outcome, whatever its exit status. By default it gets only `variables`.
     static func attempt(_ name: String, _ arguments: [String], input: String = "", environment: Environment? = nil) async throws -> Outcome
     {
         guard let path = locate(name) else {
@@ -32,7 +41,7 @@ enum Tool {
         }
         let result = try await run(
             .path(FilePath(path)), arguments: Arguments(arguments),
-            environment: environment ?? .custom(["PATH": folders.joined(separator: ":"), "LC_ALL": "C"]),
+            environment: environment ?? .custom(variables),
             input: .string(input), output: .string(limit: 16 << 20), error: .string(limit: 1 << 20))
         return Outcome(status: result.terminationStatus, output: result.standardOutput, errorOutput: result.standardError)
     }
