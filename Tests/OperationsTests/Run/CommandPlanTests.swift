@@ -325,4 +325,13 @@ import Testing
             #expect(workers(harness) == ["demo-nodes-a-3", "demo-nodes-a-4", "demo-nodes-a-5"])
         }
     }
+
+    @Test func stoppedWorkerIsAdmittedBeforeTheOnlyAPIServerStops() async throws {
+        try await Self.created.copy { harness in
+            let spec = try await arrange(.controlPlaneResized, on: harness)
+            let plan = try await ReconcileCluster(harness.context)("demo", spec: spec, yes: false) { _ in }.finalResult.plan
+            let admission = try #require(plan.steps.first { $0.action.name == .admitNode && $0.address.name.hasPrefix("demo-nodes") })
+            #expect(plan.steps.first { $0.action.name == .cordonNode }?.after.contains(admission.id) == true)
+        }
+    }
 }

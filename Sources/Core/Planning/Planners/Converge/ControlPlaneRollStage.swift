@@ -42,6 +42,9 @@ struct ControlPlaneRollStage {
                     Address(.etcd, change.machine.entry.name), .etcd(.handOverEtcd), after: before, tokens: [.etcdMembership],
                     guards: [.etcdQuorum], reason: change.machine.reason)
             ]
+        } else {
+            // The workers that the plan starts can't be admitted while the only API server is down.
+            before += fleet.workers.filter(\.needsStart).compactMap { builder.admission(of: $0.design.name) }
         }
         var services: [NodeService] = [.apiserver, .controllerManager, .scheduler, .kubelet]
         // A single node stays registered with the cloud's endpoint, because no other could take over.
