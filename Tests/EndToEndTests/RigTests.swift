@@ -39,7 +39,7 @@ struct RigTests {
     @Test("after any history of commits, Helm releases are as a fresh installation would be", arguments: [3, 4])
     func helmChartIsInstalledAfterFailures(version: Int) async throws {
         let helm = version == 3 ? ["--helm", try #require(ProcessInfo.processInfo.environment["SLIPWAY_TEST_HELM3"])] : []
-        let seeds = TestDepth.isLong ? Array(1...200) : version == 3 ? [3] : [1, 10]
+        let seeds = TestDepth.isLong ? Array(1...200) : version == 3 ? [3] : [1, 18]
         try await run(helm + ["--speed", "4", "--lanes", TestDepth.isLong ? "3" : "1"] + seeds.map { "history-\($0)" })
     }
 

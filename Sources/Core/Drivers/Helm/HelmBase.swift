@@ -8,7 +8,7 @@ struct HelmBase {
     private(set) var objects: StoredObjects
     /// Whether the objects come from the cluster, so that Helm has to be told of them.
     private(set) var isRebuilt = false
-    /// The revisions since the last one that Slipway completed, or only the newest if none of them has failed.
+    /// The last revision that Slipway completed, and all later ones.
     private(set) var revisions: [StoredObjects] = []
     /// The objects that the release has taken over from `manifests`, and that may be in use although it has never succeeded.
     private(set) var takenOver: Set<AddonRecord.Reference> = []
@@ -20,14 +20,13 @@ struct HelmBase {
     init(of release: HelmRelease, history: [HelmRevision], parser: HelmObjects) async throws {
         let settled = history.lastIndex { $0.isOwn && $0.hasSucceeded } ?? history.lastIndex(where: \.isDeployed)
         let recent = Array(history[(settled ?? 0)...])
-        let followsFailure = !recent.allSatisfy(\.hasSucceeded)
-        for content in try await (followsFailure ? recent : recent.suffix(1)).concurrentMap({ try await release.content(of: $0) }) {
+        for content in try await recent.concurrentMap({ try await release.content(of: $0) }) {
             // Old pods and patches still have these values.
             release.cluster.run.secretFilter.add(values: content.config ?? .null)
             revisions.append(try await parser.objects(in: content.manifest ?? ""))
         }
         (self.parser, hasSucceeded, objects) = (parser, settled != nil, revisions[revisions.count - 1])
-        if followsFailure { try await rebuild(from: release) }
+        if !recent.allSatisfy(\.hasSucceeded) { try await rebuild(from: release) }
     }
 
     /// Takes the objects from the cluster, without those that are gone or someone else's.
@@ -52,11 +51,13 @@ struct HelmBase {
         // Helm deletes an object that leaves the chart, even if it has been handed over to another release.
         let leaving = objects.outline.filter { wanted[AddonRecord.Reference($0).identity] == nil }
         let owners = try await leaving.concurrentMap { try await release.cluster.get($0)?.helmRelease }
-        // Kubernetes fills a removed `serviceAccountName` in again from `serviceAccount`, which Helm doesn't know of.
-        let losingAccount = objects.lastingObjects.filter { wanted[$0]?.hasServiceAccount == false && $1.hasServiceAccount }
+        // Kubernetes fills a removed `serviceAccountName` in again from `serviceAccount`, which Helm doesn't know of. A rollback
+        // may therefore have left one.
+        let withAccount = revisions.flatMap(\.outline).filter(\.hasServiceAccount).map { AddonRecord.Reference($0).identity }
+        let losingAccount = Set(withAccount.filter { wanted[$0]?.hasServiceAccount == false })
         guard owners.contains(where: { $0 != nil && $0 != release.id }) || !losingAccount.isEmpty else { return }
         try await rebuild(from: release)
-        documents = documents.map { losingAccount[AddonRecord.Reference($0).identity] == nil ? $0 : $0.withOldServiceAccountField }
+        documents = documents.map { losingAccount.contains(AddonRecord.Reference($0).identity) ? $0.withOldServiceAccountField : $0 }
     }
 
     /// Stores the rebuilt objects in the newest revision, and makes Helm start from that.
