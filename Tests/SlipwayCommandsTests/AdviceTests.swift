@@ -45,6 +45,7 @@ import Testing
             let members = shell.simulator.with { $0.machines.keys.filter { $0.contains("control-plane") }.sorted() }
             for name in members { shell.simulator.machine(name) { $0.services[.etcd] = "inactive" } }
             shell.simulator.machine(members[0]) { $0.hasEtcdData = false }
+            shell.clock.slowDown()
             return ["validate", "cluster", "demo"]
         },
         AdviceCase(
