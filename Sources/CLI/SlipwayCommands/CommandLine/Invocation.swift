@@ -36,8 +36,8 @@ struct Invocation: Sendable {
     /// The value of `StrictFilesOption`.
     var isStrict: Bool { words.contains("--strict-files") }
 
-    /// Whether the command only looks at a spec, which nobody may have reviewed yet. To check new hosts is the purpose of `validate hosts`
-    /// and `doctor`, so they count only with `--strict-files`.
+    /// Whether the command only previews a spec, which may not have been reviewed yet. `validate hosts` and `doctor` exist to check new
+    /// hosts, so they count as previews only with `--strict-files`.
     var isPreview: Bool {
         guard !words.contains("--yes"), !words.contains("--recover") else { return false }
         let path = CommandPath(KopsSynonyms.translate(words)).words

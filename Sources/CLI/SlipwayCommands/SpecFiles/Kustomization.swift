@@ -5,7 +5,7 @@ import Subprocess
 
 /// Builds a kustomization with kubectl, after checking where it leads.
 struct Kustomization {
-    /// What Git and Go need to download a remote base.
+    /// The environment variables that kubectl and Git need to download a remote base.
     private static let networkVariables: Set<String> = [
         "HTTP_PROXY", "HTTPS_PROXY", "ALL_PROXY", "NO_PROXY", "SSL_CERT_FILE", "SSL_CERT_DIR", "SSH_AUTH_SOCK", "XDG_CONFIG_HOME",
     ]

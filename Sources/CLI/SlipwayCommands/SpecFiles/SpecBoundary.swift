@@ -1,8 +1,8 @@
 import ClusterModel
 import SpecFormat
 
-/// What happens when a spec reaches outside its repository in a way that earlier releases accepted: a warning, or with `--strict-files` an
-/// error before anything is read.
+/// Reports a spec's references to files outside its repository. Earlier releases accepted them, so they are warnings, unless
+/// `--strict-files` makes them errors.
 struct SpecBoundary: Sendable {
     let sources: SourceFiles
     let isStrict: Bool
