@@ -63,8 +63,9 @@ struct HelmBase {
     /// Stores the rebuilt objects in the newest revision, and makes Helm start from that.
     /// - Parameter upcoming: a manifest that Slipway applies in part before Helm has recorded it.
     func record(in release: HelmRelease, upcoming: String = "") async throws {
+        guard isRebuilt else { return }
         let history = try await release.history()
-        guard isRebuilt, let newest = history.last else { return }
+        guard let newest = history.last else { return }
         try await release.change(newest, manifest: Self.manifest(of: documents) + upcoming)
         for revision in history where revision.isDeployed && revision != newest { try await release.change(revision, status: "superseded") }
     }

@@ -5,7 +5,7 @@ package import Planning
 
 /// Compares an entry of `helmReleases` with its live release, through Helm's own dry run.
 package struct HelmChange: Sendable {
-    /// What a plan does before it comes to a release.
+    /// The effects of the steps that precede a release in its plan.
     package struct EarlierSteps: Sendable {
         package var changeObjects = false
         /// The titles of the objects that they delete.

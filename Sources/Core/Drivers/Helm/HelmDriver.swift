@@ -108,11 +108,11 @@ package struct HelmDriver: Driver {
     private func uninstall(_ release: HelmRelease, in step: Step, planned: Int, context: StepContext) async throws -> StepOutcome {
         guard let newest = try await release.history().last, newest.isManaged else { return .unchanged }
         try await takeOver(newest, of: release, planned: planned, context: context)
-        var base = try await HelmBase(of: release, history: release.history(), parser: HelmObjects(of: release))
-        try await base.rebuild(from: release)
-        try await ObjectForecast(uninstalling: release, overrides: overrides).requireSafe(asReviewedIn: step)
+        var forecast = ObjectForecast(spec: release.state.desired.spec, overrides: overrides)
+        let base = try await forecast.addUninstall(of: release)
+        try forecast.requireSafe(asReviewedIn: step)
         // Helm would miss the objects that a failed upgrade has dropped, and fail at a kind that is gone.
-        try await base.record(in: release)
+        try await base?.record(in: release)
         try await release.label(newest, [.operation: HelmRevision.Operation.uninstall.label(of: newest.number)])
         try await release.runWatching(.uninstall, nil, ["--wait"], context: context)
         return .changed

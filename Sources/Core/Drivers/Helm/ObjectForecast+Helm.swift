@@ -6,8 +6,14 @@ extension ObjectForecast {
     /// Creates the forecast for uninstalling a release.
     package init(uninstalling release: HelmRelease, overrides: DrainOverrides) async throws {
         self.init(spec: release.state.desired.spec, overrides: overrides)
+        try await addUninstall(of: release)
+    }
+
+    /// - Returns: the release's live objects, or nil if it has no revision.
+    @discardableResult
+    mutating func addUninstall(of release: HelmRelease) async throws -> HelmBase? {
         let history = try await release.history()
-        guard let newest = history.last else { return }
+        guard let newest = history.last else { return nil }
         let content = try await release.content(of: newest)
         var base = try await HelmBase(of: release, history: history, parser: HelmObjects(of: release))
         try await base.rebuild(from: release)
@@ -19,10 +25,11 @@ extension ObjectForecast {
         }
         try await addDeletions(of: all, from: release, isUninstall: true, keepsVolumes: false)
         let wanted = Set((release.state.desired.spec.manifests ?? []).flatMap(Manifests.outline).map { AddonRecord.Reference($0).identity })
-        guard let shared = all.first(where: { wanted.contains(AddonRecord.Reference($0).identity) }) else { return }
+        guard let shared = all.first(where: { wanted.contains(AddonRecord.Reference($0).identity) }) else { return base }
         rejection = SlipwayError(
             .refused, doing: "uninstalling the Helm release", cause: "that would delete \(shared.objectTitle), which manifests has too",
             hint: "first let go of the release: apply its entry with managed: false")
+        return base
     }
 
     /// Adds the objects that Helm deletes.

@@ -26,12 +26,13 @@ extension PlanAnnotator {
         var plan = advisingReleasesFirst(plan)
         let slots = plan.steps.indices.filter { plan.steps[$0].address.kind == .release }
         guard let first = slots.first else { return plan }
-        var turns = slots.map {
-            HelmSequence.Turn(step: plan.steps[$0], forecast: Self.forecastWithoutCluster(plan.steps[$0], spec: desired.spec, drain: drain))
-        }
+        let steps = slots.map { plan.steps[$0] }
+        let turns: [HelmSequence.Turn]
         if seen.cluster.api.status == .ready {
             let sequence = HelmSequence(open: open, state: state.showing(desired).refreshed(by: seen.cloud), seen: seen, drain: drain)
-            turns = try await sequence.turns(of: slots.map { plan.steps[$0] }, after: Array(plan.steps[..<first]))
+            turns = try await sequence.turns(of: steps, after: Array(plan.steps[..<first]))
+        } else {
+            turns = steps.map { HelmSequence.Turn(step: $0, forecast: Self.forecastWithoutCluster($0, spec: desired.spec, drain: drain)) }
         }
         var after = plan.steps[first].after
         for (slot, turn) in zip(slots, turns) {
