@@ -334,4 +334,16 @@ import Testing
             #expect(plan.steps.first { $0.action.name == .cordonNode }?.after.contains(admission.id) == true)
         }
     }
+
+    @Test func addedWorkerIsAdmittedBeforeTheOnlyAPIServerStops() async throws {
+        try await Self.created.copy { harness in
+            var spec = try await harness.state().desired
+            spec.spec.controlPlane.instanceType = "local.medium"
+            spec.spec.pools[0].count += 1
+            let plan = try await ReconcileCluster(harness.context)("demo", spec: spec, yes: false) { _ in }.finalResult.plan
+            let added = try #require(plan.newMachines.first)
+            let cordon = try #require(plan.steps.first { $0.action.name == .cordonNode })
+            #expect(cordon.after.contains(Step.id(Address(.node, added.name), .admitNode)))
+        }
+    }
 }

@@ -43,13 +43,20 @@ struct ControlPlaneRollStage {
                     guards: [.etcdQuorum], reason: change.machine.reason)
             ]
         } else {
-            // The workers that the plan starts can't be admitted while the only API server is down.
-            before += fleet.workers.filter(\.needsStart).compactMap { builder.admission(of: $0.design.name) }
+            // No worker can be admitted while the only API server is down.
+            before += earlyWorkers.compactMap { builder.admission(of: $0) }
         }
         var services: [NodeService] = [.apiserver, .controllerManager, .scheduler, .kubelet]
         // A single node stays registered with the cloud's endpoint, because no other could take over.
         if hasOthers || fleet.spec.cloud.provider.traits.sharesAPIAddress { services.insert(.apiAddress, at: 0) }
         return try inPlace.plan(change, pool: nil, stopping: services, after: before)
+    }
+
+    /// The workers that the plan starts or adds at once. Those of an upgrade, and those that reuse a pod range, come after the control plane.
+    private var earlyWorkers: [String] {
+        let usedRanges = Set(fleet.input.state.machines.values.map(\.podCIDR))
+        let added = fleet.finishesUpgrade ? [] : fleet.poolChanges.flatMap(\.added).filter { !usedRanges.contains($0.podCIDR) }
+        return fleet.workers.filter(\.needsStart).map(\.design.name) + added.map(\.name)
     }
 
     /// Plans a new control plane node from creation to validation. Its API server starts once its etcd is a voting member.
