@@ -214,10 +214,14 @@ extension ClusterState {
         }
     }
 
+    /// The releases that were let go, including those that the spec still lists with `managed: false`.
+    public var allUnmanagedReleases: [String] {
+        (desired.spec.helmReleases ?? []).filter { $0.helm.managed == false }.map(\.releaseID) + (unmanagedReleases ?? [])
+    }
+
     /// Returns `unmanagedReleases` as it is once this spec is stored.
     public func unmanagedReleases(following spec: ClusterSpec) -> [String] {
-        let unmanaged = (desired.spec.helmReleases ?? []).filter { $0.helm.managed == false }.map(\.releaseID)
-        return Set(unmanaged + (unmanagedReleases ?? [])).subtracting((spec.helmReleases ?? []).map(\.releaseID)).sorted()
+        Set(allUnmanagedReleases).subtracting((spec.helmReleases ?? []).map(\.releaseID)).sorted()
     }
 
     /// Applies a change. This is idempotent, except for the serial.

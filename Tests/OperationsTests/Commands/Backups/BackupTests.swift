@@ -218,6 +218,23 @@ import Testing
         }
     }
 
+    /// The backup has the release with Slipway's labels, so an update of the copy would uninstall it.
+    @Test func copyLeavesReleasesAloneThatTheOriginalHasLetGo() async throws {
+        try await Harness.withCluster { harness in
+            _ = try await BackupCluster(harness.context)("demo")
+            let original = try await harness.state().desired
+            var entry = ManifestSpec(name: "shop")
+            entry.helm.managed = false
+            var lettingGo = original
+            lettingGo.spec.helmReleases = [entry]
+            for spec in [lettingGo, original] {
+                try await harness.context.locked("demo", "replace") { try await $0.record(.desired(spec)) }
+            }
+            _ = try await RestoreCluster(harness.context)("copy", from: "demo", yes: true) { _ in }
+            #expect(try await harness.store.readState("copy")?.unmanagedReleases == [entry.releaseID])
+        }
+    }
+
     @Test func deleteRemovesBackupsOnRequest() async throws {
         try await Harness.withCluster { harness in
             _ = try await BackupCluster(harness.context)("demo")

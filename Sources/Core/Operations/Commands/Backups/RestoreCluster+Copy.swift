@@ -12,6 +12,8 @@ extension RestoreCluster {
         var record: BackupRecord
         var backupStore: BackupStore
         var secrets: ClusterSecrets
+        /// The Helm releases that the original has let go, and that may still have Slipway's labels in the backup.
+        var unmanagedReleases: [String]?
     }
 
     func original(_ source: String, _ wanted: String?) async throws -> Original {
@@ -29,7 +31,8 @@ extension RestoreCluster {
             throw error
         }
         let secrets = try ClusterSecrets(decoding: try await context.store.openSecrets(sealed, cluster: source))
-        return Original(record: record, backupStore: backupStore, secrets: secrets)
+        let unmanaged = state?.uid == record.cluster.uid ? state?.allUnmanagedReleases.nilIfEmpty : nil
+        return Original(record: record, backupStore: backupStore, secrets: secrets, unmanagedReleases: unmanaged)
     }
 
     /// Returns the source backup of a copy whose restore is unfinished, so that it can resume without naming the source again. Returns nil
@@ -71,6 +74,7 @@ extension RestoreCluster {
         let secrets = try original.secrets.forCopy(named: name, now: context.run.now(), keepsTokens: desired.spec.hasNonExpiringTokens)
             .including(desired.spec.secretFiles).adding(manifests: desired.spec.manifestContents)
         var state = ClusterState(lineage: UUID().uuidString.lowercased(), uid: context.run.randomHex(8), desired: desired)
+        state.unmanagedReleases = original.unmanagedReleases
         state.restoring = RestoreRecord(
             id: RestoreRecord.newID(context.run), backup: original.record.id, from: original.record.cluster.name)
         try await begin(state, secrets: secrets.encoded(), imagesOf: original.record.cluster.name)
