@@ -65,10 +65,7 @@ import Testing
             let next = try self.source(server, architecture)
             for asset in assets { _ = try await next.fetch(asset, for: Self.version, imageNamed: "slipway.dev/pause:1") }
             await next.close()
-            // Image tags can move, so they are the only part of an image that is fetched again.
-            let tags = ["/registry/v2/pause/manifests/3.2", "/registry/v2/\(Sample.image.repository)/manifests/\(Sample.image.tag)"]
-            let asked = server.requests.dropFirst(before).map(\.path).filter { !tags.contains($0) }
-            #expect(asked.allSatisfy { $0.hasSuffix(".sha256") || $0.hasSuffix("SHA256SUMS") || $0.hasSuffix("sha256sum") }, "\(asked)")
+            #expect(server.requests.count == before, "\(server.requests.dropFirst(before).map(\.path))")
             #expect(server.requests.allSatisfy { $0.headers["user-agent"] == "slipway/\(SlipwayVersion.text)" })
         }
     }
@@ -93,6 +90,56 @@ import Testing
         try await withMirror({ $0.path.hasPrefix("/registry/") ? .status("401 Unauthorized") : nil }) { source, server in
             let error = await failure { try await source.image(Sample.image) }
             #expect(error?.cause.contains("401") == true && server.requests.count == 1)
+        }
+    }
+
+    /// An image's parts wait behind the binaries, for longer than a token lasts.
+    @Test func expiredTokenIsRenewed() async throws {
+        let gate = RegistryGate(requestsPerToken: 1)
+        try await withMirror(gate.answer) { (source, server) async throws -> Void in
+            _ = try await source.image(Sample.image)
+            #expect(server.requests.count { $0.path.hasPrefix("/token") } == 4)
+            #expect(gate.pulls == 2, "the index, and one platform's manifest")
+        }
+    }
+
+    @Test func rateLimitIsNamed() async throws {
+        try await withMirror(RegistryGate(pullLimit: 1).answer) { (source, _) async throws -> Void in
+            let error = await failure { try await source.image(Sample.image) }
+            #expect(error?.cause.contains("429") == true && error?.hint?.contains("limits the rate") == true)
+        }
+    }
+
+    @Test func fullCacheNeedsNoServer() async throws {
+        let isDown = Atomic(false)
+        try await withMirror({ _ in isDown.load(ordering: .relaxed) ? .status("503 Service Unavailable") : nil }) { source, server in
+            let assets = try await source.assets(for: Self.version, companions: Self.companions, images: [Sample.image])
+            func fetchAll() async throws -> [AssetFile] {
+                let next = try self.source(server)
+                let files = try await assets.concurrentMap { try await next.fetch($0, for: Self.version, imageNamed: "pause:1") }
+                await next.close()
+                return files
+            }
+            let files = try await fetchAll()
+            isDown.store(true, ordering: .relaxed)
+            #expect(try await fetchAll() == files)
+        }
+    }
+
+    /// A digest without its file proves nothing, and the publisher may have replaced both.
+    @Test func rememberedDigestIsDroppedWithItsFile() async throws {
+        let content = Mutex("first")
+        let answers: @Sendable (LoopbackServer.Request) -> LoopbackServer.Response? = { request in
+            let text = content.withLock { $0 }
+            return request.path.hasSuffix(".sha256") ? .ok(ReleaseServer.digest(Array(text.utf8))) : .ok(text)
+        }
+        try await withMirror(answers) { (source, server) async throws -> Void in
+            let first = try await source.binary(.kubelet, version: Self.version)
+            try FileManager.default.removeItem(atPath: first.path)
+            content.withLock { $0 = "second" }
+            let next = try self.source(server)
+            #expect(try await next.binary(.kubelet, version: Self.version).sha256 == ReleaseServer.digest(Array("second".utf8)))
+            await next.close()
         }
     }
 
@@ -315,7 +362,7 @@ import Testing
             let layer = try #require((manifest["Layers"] as? [String])?.first)
             #expect(
                 try [UInt8](Data(contentsOf: URL(fileURLWithPath: "\(folder.path)/\(layer)")))
-                    == ReleaseServer.content("pause amd64", size: 2000))
+                    == ReleaseServer.layer(of: "pause", "amd64"))
             let config = try #require(manifest["Config"] as? String)
             #expect(try String(contentsOfFile: "\(folder.path)/\(config)", encoding: .utf8).contains("amd64"))
             let asked = server.requests.map(\.headers).compactMap { $0["accept"] }

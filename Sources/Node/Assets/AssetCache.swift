@@ -33,6 +33,8 @@ public struct AssetCache: Sendable {
     /// Returns the path of an image layer, configuration or manifest. Images share layers.
     func imagePart(_ digest: String) -> String { "\(root)/image-parts/\(digest)" }
 
+    func imageArchive(_ digest: String) -> String { "\(root)/container-images/\(digest).tar" }
+
     /// Builds and caches the image's archive. Throws `.failed` if the image is invalid or the cache isn't writable.
     public func archive(of image: ImageArchive) async throws -> AssetFile { try await keep(archive: [.bytes(try image.archive())]) }
 
@@ -43,7 +45,7 @@ public struct AssetCache: Sendable {
             try archive.stream { hash.update(data: $0) }
             return hash.finalize().hexadecimal
         }
-        return try await keep(parts: archive, digest, at: "\(root)/container-images/\(digest).tar")
+        return try await keep(parts: archive, digest, at: imageArchive(digest))
     }
 
     /// - Parameter digest: The SHA-256 digest of `bytes`.
@@ -104,7 +106,8 @@ public struct AssetCache: Sendable {
         }
     }
 
-    private func intact(_ digest: String, at path: String) async throws -> AssetFile? {
+    /// Returns the file at `path`, if it has this digest.
+    func intact(_ digest: String, at path: String) async throws -> AssetFile? {
         try await BlockingWork.run { () throws -> AssetFile? in
             try OutputPath.check(path)
             do {

@@ -15,6 +15,7 @@ struct Download {
     private let digestSource: String
     /// The headers for every request.
     private let headers: HTTPHeaders
+    private let token: RegistryToken?
     let progress: @Sendable (AssetProgress.Kind, _ received: Int, _ total: Int?) -> Void
 
     private(set) var file: CacheFile
@@ -29,13 +30,14 @@ struct Download {
 
     init(
         _ url: String, _ digest: String, by digestSource: String = "its checksum file", into file: CacheFile, _ requests: Requests,
-        headers: HTTPHeaders = [:], largest: Int = Download.largest,
+        headers: HTTPHeaders = [:], token: RegistryToken? = nil, largest: Int = Download.largest,
         progress: @escaping @Sendable (AssetProgress.Kind, _ received: Int, _ total: Int?) -> Void
     ) {
         self.url = url
         self.digest = digest
         self.digestSource = digestSource
         self.headers = headers
+        self.token = token
         self.file = file
         self.requests = requests
         self.largest = largest
@@ -91,7 +93,7 @@ struct Download {
             headers.add(name: "range", value: "bytes=\(file.size)-")
             if let validator { headers.add(name: "if-range", value: validator) }
         }
-        let response = try await requests.get(url, headers)
+        let response = try await requests.get(url, headers, token: token)
         switch response.status.code {
         case 206:
             let range = ContentRange(response.headers.first(name: "content-range") ?? "")

@@ -20,12 +20,14 @@ struct Downloads: Sendable {
     ///   - largest: The maximum size in bytes.
     func file(
         _ digest: String, at path: String, from url: String, by digestSource: String = "its checksum file", headers: HTTPHeaders = [:],
-        largest: Int, progress: @escaping @Sendable (AssetProgress.Kind, _ received: Int, _ total: Int?) -> Void = { _, _, _ in }
+        token: RegistryToken? = nil, largest: Int,
+        progress: @escaping @Sendable (AssetProgress.Kind, _ received: Int, _ total: Int?) -> Void = { _, _, _ in }
     ) async throws -> AssetFile {
         try await cache.store(digest, at: path, waiting: requests.context) { begun in
             try await queue.runUnlessCancelled {
                 var download = Download(
-                    url, digest, by: digestSource, into: begun, requests, headers: headers, largest: largest, progress: progress)
+                    url, digest, by: digestSource, into: begun, requests, headers: headers, token: token, largest: largest,
+                    progress: progress)
                 return try await download.run()
             }
         }

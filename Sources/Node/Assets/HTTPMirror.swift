@@ -1,8 +1,8 @@
 public import ClusterModel
 import Foundation
 
-/// The official releases, or an HTTP mirror with the same layout. Files are cached by digest. Every process fetches the digest again, but
-/// downloads the file only if the cache lacks it.
+/// The official releases, or an HTTP mirror with the same layout. Files are cached by digest. A mirror's files can be replaced, so
+/// every process fetches their digests again.
 public final class HTTPMirror: ClosableAssetSource {
     public let name: String
     public let architecture: Architecture
@@ -10,6 +10,8 @@ public final class HTTPMirror: ClosableAssetSource {
     /// Whether this is the official source, which publishes the pod sandbox only as an image. Mirrors may have the bare binary.
     let isOfficial: Bool
     private let cache: AssetCache
+    /// Nil for a mirror.
+    private let verified: VerifiedDownloads?
     public let archives: UnpackedArchives
     private let largest: Int
     private let requests: Requests
@@ -36,6 +38,7 @@ public final class HTTPMirror: ClosableAssetSource {
         self.isOfficial = isOfficial
         self.architecture = architecture
         self.cache = cache
+        verified = isOfficial ? VerifiedDownloads(cache: cache) : nil
         archives = UnpackedArchives(cache)
         self.progress = progress
         self.largest = largest
@@ -91,13 +94,8 @@ public final class HTTPMirror: ClosableAssetSource {
                 return try await file(.pauseImage(architecture))
             }
         }
-        let registry = Registry(url: addresses[.registry], downloads)
         let tag = try ReleaseTable.row(for: version).pause
-        return try await files.value(for: "pause:\(tag) \(image)") { [self] in
-            try await wrappingErrors("getting the image pause:\(tag) from \(name)") {
-                try await cache.keep(archive: registry.archive(of: "pause", tag: tag, architecture, named: image))
-            }
-        }
+        return try await pull(ContainerImage("pause", tag: tag), titled: "pause:\(tag)", named: image)
     }
 
     public func has(_ image: ContainerImage) async throws -> Bool {
@@ -113,11 +111,20 @@ public final class HTTPMirror: ClosableAssetSource {
 
     public func image(_ image: ContainerImage) async throws -> AssetFile {
         guard isOfficial else { return try await file(.image(image, architecture)) }
-        let registry = Registry(url: addresses.registry(of: image), downloads)
-        return try await files.value(for: "image:\(image)") { [self] in
-            try await wrappingErrors("getting the image \(image) from \(name)") {
-                try await cache.keep(archive: registry.archive(of: image.repository, tag: image.tag, architecture, named: "\(image)"))
+        return try await pull(image, titled: "\(image)", named: "\(image)")
+    }
+
+    /// Returns an official image as an archive in which it is named `archiveName`.
+    private func pull(_ image: ContainerImage, titled title: String, named archiveName: String) async throws -> AssetFile {
+        let key = "\(location(of: image)) \(architecture.rawValue) \(archiveName)"
+        return try await files.value(for: key) { [self] in
+            if let file = try await verified?.file(for: key, at: cache.imageArchive) { return file }
+            let registry = Registry(url: addresses.registry(of: image), downloads)
+            let file = try await wrappingErrors("getting the image \(title) from \(name)") {
+                try await cache.keep(archive: registry.archive(of: image.repository, tag: image.tag, architecture, named: archiveName))
             }
+            try await verified?.remember(file, for: key)
+            return file
         }
     }
 
@@ -167,6 +174,9 @@ public final class HTTPMirror: ClosableAssetSource {
 
     /// Returns the build of the file that this source has, and its digest.
     private func published(_ wanted: ReleaseFile) async throws -> (file: ReleaseFile, digest: String) {
+        for build in [wanted, wanted.otherBuild].compactMap(\.self) {
+            if let file = try await verified?.file(for: location(of: build), at: cache.download) { return (build, file.sha256) }
+        }
         do {
             return (wanted, try await digest(of: wanted))
         } catch let failure as RequestFailure where failure.isMissing {
@@ -195,10 +205,12 @@ public final class HTTPMirror: ClosableAssetSource {
     private func download(_ wanted: ReleaseFile) async throws -> AssetFile {
         // Fetch the digest first, because it determines whether the cache already has the file.
         let (there, digest) = try await published(wanted)
-        return try await downloads.file(digest, at: cache.download(digest), from: location(of: there), largest: largest) {
+        let file = try await downloads.file(digest, at: cache.download(digest), from: location(of: there), largest: largest) {
             [progress] kind, received, total in
             progress(AssetProgress(file: there.name, kind: kind, received: received, total: total))
         }
+        try await verified?.remember(file, for: location(of: there))
+        return file
     }
 
     /// Runs `work` and adds the operation and a hint to its errors.

@@ -19,25 +19,12 @@ struct KnownDigests: Sendable {
             -status.changed.timeIntervalSinceNow >= Double(settlingSeconds)
         else { return try SHA256Text.ofFile(path) }
         let identity = "\(status.device) \(status.inode) \(status.size) \(status.changed.timeIntervalSince1970) "
-        let record = "\(folder)/\(SHA256Text.of(Array(path.utf8)))"
-        if let text = try? read(record), text.hasPrefix(identity), let digest = SHA256Text.parse(String(text.dropFirst(identity.count))) {
+        let record = CacheRecord(path, in: folder)
+        if let text = record.read(), text.hasPrefix(identity), let digest = SHA256Text.parse(String(text.dropFirst(identity.count))) {
             return (digest, status.size)
         }
         let found = try SHA256Text.ofFile(path)
-        // The cache may be read-only, and without a record the next run is only slower.
-        try? write(identity + found.digest, to: record)
+        record.write(identity + found.digest)
         return found
-    }
-
-    /// `OutputPath` refuses a record that another user could have written.
-    private func read(_ record: String) throws -> String {
-        String(decoding: try OutputPath(record, followsLink: false).open(O_RDONLY).read(upTo: 256), as: UTF8.self)
-    }
-
-    /// A partial record doesn't parse, so it needs no temporary file.
-    private func write(_ text: String, to record: String) throws {
-        let target = try OutputPath(record, followsLink: false, creatingFolders: 0o755)
-        target.remove()
-        try target.open(O_WRONLY | O_CREAT | O_EXCL, mode: 0o644).write(Array(text.utf8))
     }
 }

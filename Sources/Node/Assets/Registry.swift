@@ -7,7 +7,7 @@ struct Registry {
     /// The registry's URL, without a trailing slash.
     let url: String
     private let downloads: Downloads
-    private var token: String?
+    private let token = RegistryToken()
 
     init(url: String, _ downloads: Downloads) {
         self.url = url
@@ -24,41 +24,7 @@ struct Registry {
     /// Throws `RequestFailure` if a request fails, or `.failed` for invalid content.
     func archive(of repository: String, tag: String, _ architecture: Architecture, named name: String) async throws -> [ArchivePart] {
         let base = "\(url)/v2/\(repository)"
-        let accepted = Self.indexes + Self.manifests
-        var client = self
-        let top: Document
-        do {
-            top = try await document(Document.self, "\(base)/manifests/\(tag)", accept: accepted)
-        } catch let failure as RequestFailure where failure.status == 401 {
-            client.token = try await self.token(for: failure)
-            top = try await client.document(Document.self, "\(base)/manifests/\(tag)", accept: accepted)
-        }
-        return try await client.archive(of: top, at: base, tag, architecture, named: name)
-    }
-
-    /// Fetches an anonymous token, which some registries require even for public images.
-    private func token(for failure: RequestFailure) async throws -> String {
-        guard let challenge = failure.challenge, challenge.lowercased().hasPrefix("bearer ") else { throw failure }
-        let fields = Dictionary(
-            challenge.matches(of: /([a-z]+)="([^"]*)"/).map { (String($0.1), String($0.2)) }, uniquingKeysWith: { first, _ in first })
-        guard var place = fields["realm"].flatMap({ URLComponents(string: $0) }) else { throw failure }
-        place.queryItems =
-            (place.queryItems ?? []) + ["service", "scope"].compactMap { key in fields[key].map { URLQueryItem(name: key, value: $0) } }
-        guard let address = place.string else { throw failure }
-        let grant = try await document(Grant.self, address, accept: [])
-        guard let token = grant.token ?? grant.access_token else { throw failure }
-        return token
-    }
-
-    private struct Grant: Decodable {
-        var token: String?
-        // swift-format-ignore: AlwaysUseLowerCamelCase
-        var access_token: String?
-    }
-
-    private func archive(
-        of top: Document, at base: String, _ tag: String, _ architecture: Architecture, named name: String
-    ) async throws -> [ArchivePart] {
+        let top = try await document(Document.self, "\(base)/manifests/\(tag)", accept: Self.indexes + Self.manifests)
         let manifest: Document
         if let all = top.manifests {
             let mine = all.first { $0.platform?.os == "linux" && $0.platform?.architecture == architecture.rawValue }
@@ -120,7 +86,7 @@ struct Registry {
             throw refusal("\(digest) is not a valid SHA-256 digest")
         }
         return try await downloads.file(
-            sum, at: downloads.cache.imagePart(sum), from: url, by: "the image's manifest", headers: Requests.headers(accept, token: token),
+            sum, at: downloads.cache.imagePart(sum), from: url, by: "the image's manifest", headers: Requests.headers(accept), token: token,
             largest: largest)
     }
 

@@ -36,20 +36,18 @@ final class Requests: Sendable {
     func close() async { await clients.close() }
 
     /// Returns the content of a small file of at most `limit` bytes.
-    func bytes(_ url: String, accept: [String] = [], token: String? = nil, limit: Int) async throws -> [UInt8] {
+    func bytes(_ url: String, accept: [String] = [], token: RegistryToken? = nil, limit: Int) async throws -> [UInt8] {
         var backoff = RetryBackoff()
         while true {
             do {
-                return try await collect(get(url, Self.headers(accept, token: token)).body, from: url, limit: limit)
+                return try await collect(get(url, Self.headers(accept), token: token).body, from: url, limit: limit)
             } catch {
                 try await backoff.wait(after: RequestFailure.of(error, url: url), context)
             }
         }
     }
 
-    static func headers(_ accept: [String], token: String?) -> HTTPHeaders {
-        HTTPHeaders(accept.map { ("accept", $0) } + (token.map { [("authorization", "Bearer \($0)")] } ?? []))
-    }
+    static func headers(_ accept: [String]) -> HTTPHeaders { HTTPHeaders(accept.map { ("accept", $0) }) }
 
     private func collect(_ body: HTTPClientResponse.Body, from url: String, limit: Int) async throws -> [UInt8] {
         var bytes: [UInt8] = []
@@ -69,13 +67,26 @@ final class Requests: Sendable {
     }
 
     /// Follows redirects and returns a response with status 200, or 206 or 416 for a range request. The caller reads the body.
-    func get(_ url: String, _ headers: HTTPHeaders = [:]) async throws -> HTTPClientResponse {
+    /// - Parameter token: A registry's token, which is fetched or renewed if the registry asks for one.
+    func get(_ url: String, _ headers: HTTPHeaders = [:], token: RegistryToken? = nil) async throws -> HTTPClientResponse {
+        do {
+            return try await follow(url, headers, token: await token?.value)
+        } catch let refusal as RequestFailure where refusal.status == 401 {
+            guard let token else { throw refusal }
+            try await token.renew(after: refusal, with: self)
+            return try await follow(url, headers, token: await token.value)
+        }
+    }
+
+    private func follow(_ url: String, _ headers: HTTPHeaders, token: String?) async throws -> HTTPClientResponse {
         var location = url
         for _ in 0..<Self.hops {
             var request = HTTPClientRequest(url: location)
             request.headers = headers
             // Don't send the token to another host after a redirect.
-            if URL(string: location)?.host != URL(string: url)?.host { request.headers.remove(name: "authorization") }
+            if let token, URL(string: location)?.host == URL(string: url)?.host {
+                request.headers.add(name: "authorization", value: "Bearer \(token)")
+            }
             let response = try await clients.execute(request, deadline: .now() + Self.longest)
             let status = Int(response.status.code)
             switch status {

@@ -4,6 +4,7 @@ import Glibc
 /// A small HTTP server on 127.0.0.1 that sends scripted responses, including invalid ones. Uses one thread per connection.
 public final class LoopbackServer: Sendable {
     public struct Request: Sendable {
+        public var method = "GET"
         public var path: String
         /// The number of requests for this path so far, including this one.
         public var count: Int
@@ -205,6 +206,6 @@ extension LoopbackServer.Request {
             let (name, value) = (parts[0].lowercased(), parts[1].trimmingCharacters(in: .whitespaces))
             headers[name] = headers[name].map { "\($0), \(value)" } ?? value
         }
-        self.init(path: String(words[1]), count: 0, headers: headers)
+        self.init(method: String(words[0]), path: String(words[1]), count: 0, headers: headers)
     }
 }

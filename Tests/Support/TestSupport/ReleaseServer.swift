@@ -6,6 +6,7 @@ import Foundation
 public struct ReleaseServer: Sendable {
     /// File contents by path. ETags are derived from the content.
     public private(set) var files: [String: [UInt8]] = [:]
+    private var contentTypes: [String: String] = [:]
 
     public init() {}
 
@@ -91,37 +92,62 @@ public struct ReleaseServer: Sendable {
         return try [UInt8](Data(contentsOf: URL(fileURLWithPath: target)))
     }
 
-    /// Adds an image in a registry's layout: an index, a manifest for each architecture, and blobs by digest.
+    /// Adds an image in a registry's layout. Like Docker Hub's, its index has many platforms, and an attestation for each.
     public mutating func addImage(_ repository: String, _ tag: String) {
+        let linux = ["386", "amd64", "arm", "arm64", "mips64le", "ppc64le", "riscv64", "s390x"].map { (os: "linux", architecture: $0) }
         var entries: [String] = []
-        for architecture in ["amd64", "arm64"] {
-            let config = add(repository, blob: Array("{\"architecture\":\"\(architecture)\",\"os\":\"linux\"}".utf8))
-            let layer = add(repository, blob: Self.content("\(repository) \(architecture)", size: 2000))
-            let manifest = Array(
-                """
-                {"schemaVersion": 2, "mediaType": "application/vnd.docker.distribution.manifest.v2+json",
-                "config": {"digest": "sha256:\(config)", "size": 1}, "layers": [{"digest": "sha256:\(layer)", "size": 1}]}
-                """.utf8)
-            files["/registry/v2/\(repository)/manifests/sha256:\(Self.digest(manifest))"] = manifest
-            entries.append(
-                """
-                {"digest": "sha256:\(Self.digest(manifest))", "platform": {"architecture": "\(architecture)", "os": "linux"}}
-                """)
+        for (os, architecture) in [(os: "windows", architecture: "amd64")] + linux {
+            let layer = Self.layer(of: repository, os: os, architecture)
+            entries.append(addManifest(repository, os: "unknown", "unknown", layer: Array("about \(Self.digest(layer))".utf8)))
+            entries.append(addManifest(repository, os: os, architecture, layer: layer))
         }
-        files["/registry/v2/\(repository)/manifests/\(tag)"] = Array(
-            "{\"schemaVersion\": 2, \"manifests\": [\(entries.joined(separator: ", "))]}".utf8)
+        let index = Array(
+            """
+            {"schemaVersion": 2, "mediaType": "\(Self.indexType)", "manifests": [\(entries.joined(separator: ", "))]}
+            """.utf8)
+        for name in [tag, "sha256:\(Self.digest(index))"] { add(index, as: Self.indexType, at: "\(repository)/manifests/\(name)") }
     }
 
-    private mutating func add(_ repository: String, blob: [UInt8]) -> String {
-        files["/registry/v2/\(repository)/blobs/sha256:\(Self.digest(blob))"] = blob
-        return Self.digest(blob)
+    /// Returns an image's only layer: an empty tar archive, followed by bytes that depend on the arguments.
+    public static func layer(of repository: String, os: String = "linux", _ architecture: String) -> [UInt8] {
+        [UInt8](repeating: 0, count: 1024) + content("\(repository) \(os) \(architecture)", size: 2000)
+    }
+
+    private static let indexType = "application/vnd.oci.image.index.v1+json"
+    private static let manifestType = "application/vnd.oci.image.manifest.v1+json"
+
+    /// - Returns: The manifest's entry in an index.
+    private mutating func addManifest(_ repository: String, os: String, _ architecture: String, layer: [UInt8]) -> String {
+        let platform = #""architecture": "\#(architecture)", "os": "\#(os)""#
+        let config = Array(#"{\#(platform), "rootfs": {"type": "layers", "diff_ids": ["sha256:\#(Self.digest(layer))"]}}"#.utf8)
+        for blob in [config, layer] { files["/registry/v2/\(repository)/blobs/sha256:\(Self.digest(blob))"] = blob }
+        func describe(_ bytes: [UInt8], as type: String) -> String {
+            #""mediaType": "\#(type)", "digest": "sha256:\#(Self.digest(bytes))", "size": \#(bytes.count)"#
+        }
+        let manifest = Array(
+            """
+            {"schemaVersion": 2, "mediaType": "\(Self.manifestType)",
+            "config": {\(describe(config, as: "application/vnd.oci.image.config.v1+json"))},
+            "layers": [{\(describe(layer, as: "application/vnd.oci.image.layer.v1.tar"))}]}
+            """.utf8)
+        add(manifest, as: Self.manifestType, at: "\(repository)/manifests/sha256:\(Self.digest(manifest))")
+        return #"{\#(describe(manifest, as: Self.manifestType)), "platform": {\#(platform)}}"#
+    }
+
+    private mutating func add(_ document: [UInt8], as type: String, at path: String) {
+        files["/registry/v2/\(path)"] = document
+        contentTypes["/registry/v2/\(path)"] = type
     }
 
     /// Returns a healthy server's response. Like GitHub, it rejects requests without a User-Agent header.
     public func answer(_ request: LoopbackServer.Request) -> LoopbackServer.Response {
         guard request.headers["user-agent"]?.isEmpty == false else { return .status("403 Forbidden") }
         guard let body = files[request.path] else { return .missing }
-        return .file(body, tag: "\"\(Self.digest(body).prefix(12))\"", to: request)
+        var response = LoopbackServer.Response.file(body, tag: "\"\(Self.digest(body).prefix(12))\"", to: request)
+        if let type = contentTypes[request.path] {
+            response.head += "\r\nContent-Type: \(type)\r\nDocker-Content-Digest: sha256:\(Self.digest(body))"
+        }
+        return response
     }
 
     /// Returns the environment variables that redirect all upstreams to `url`.
