@@ -160,7 +160,7 @@ let package = Package(
         tests("Addons", [], exclude: ["Golden"]),
         tests("SpecFormat", [yams], exclude: ["Golden"]),
         tests("KopsImport", ["Addons", "SpecFormat"]),
-        tests("Bootstrap", ["Addons", "SpecFormat", "Templates", yams, crypto, subprocess], exclude: ["Facts", "Golden"]),
+        tests("Bootstrap", ["Addons", "Assets", "SpecFormat", "Templates", yams, crypto, subprocess], exclude: ["Facts", "Golden"]),
         tests("PKI", [x509, crypto, yams]),
         tests(
             "StateStore", ["AWSAPI", "AWSRequests", "HostFiles", "SpecFormat", crypto, subprocess, systemPackage], exclude: ["Fixtures"]),
@@ -207,7 +207,8 @@ let package = Package(
         .testTarget(
             name: "EndToEndTests",
             dependencies: [
-                "AWSCloud", "Bootstrap", "ClusterModel", "HetznerCloud", "HostFiles", "ProviderContract", "TestSupport", "TestTiers",
+                "AWSCloud", "Bootstrap", "ClusterModel", "Drivers", "HetznerCloud", "HostFiles", "ProviderContract", "TestSupport",
+                "TestTiers",
                 subprocess, systemPackage,
             ],
             swiftSettings: swiftSettings),

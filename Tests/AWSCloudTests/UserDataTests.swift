@@ -51,7 +51,7 @@ struct UserDataTests {
                 try image.calls() == [
                     "systemctl mask --quiet containerd.service etcd.service keepalived.service",
                     Image.update,
-                    Image.install("conntrack containerd containernetworking-plugins curl iptables runc socat"),
+                    Image.install("ca-certificates conntrack containerd containernetworking-plugins curl iptables runc socat"),
                     "systemctl unmask --quiet containerd.service", "systemctl cat containerd.service",
                     "systemctl disable --quiet containerd.service", "systemctl unmask --quiet etcd.service", "systemctl cat etcd.service",
                     "systemctl unmask --quiet keepalived.service", "systemctl cat keepalived.service",

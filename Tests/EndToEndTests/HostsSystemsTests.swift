@@ -3,7 +3,7 @@ import Foundation
 import TestTiers
 import Testing
 
-/// Hosts with extra services: `w3` runs firewalld, and `w2` runs the parts of Ubuntu Server that Debian also packages.
+/// Hosts that differ from the local image: with firewalld, with the parts of Ubuntu Server that Debian also packages, or with less.
 @Suite("HostsSystemsTests", .tier(.long), .serialized, .harness("hosts-systems"), .needsMachines)
 struct HostsSystemsTests {
     private static let workers: [HostsMock.Host] = [.w2, .w3]
@@ -40,6 +40,26 @@ struct HostsSystemsTests {
 
                 try await cluster.slipway("delete", "cluster", cluster.name, "--yes").expect(0)
                 try await found.expectUnchanged(mock.hosts)
+            }
+        }
+    }
+
+    @Test("a minimal Debian gets what its pods need, and trusts public registries")
+    func minimalDebianBecomesAWorkingNode() async throws {
+        try await withHarness { harness in
+            try await HostsMock.with(harness, hosts: [.cp1] + Self.workers, minimal: .w3) { mock in
+                let cluster = HostsCluster(mock: mock)
+                let countAuthorities = "cat /etc/ssl/certs/*.crt 2>/dev/null | grep -c BEGIN || true"
+                #expect(try await mock.on(.w3, countAuthorities) == "0")
+                try cluster.writeSpec(controlPlane: [.cp1], workers: Self.workers, controlPlaneCount: 1)
+                try await cluster.slipway("apply", "-f", cluster.specFile, "--yes").expect(0)
+                #expect(Int(try await mock.on(.w3, countAuthorities)) ?? 0 > 100)
+
+                let traffic = HostsTraffic(cluster: cluster, replicas: 2)
+                try await traffic.deploy()
+                try await traffic.expectPodsReachEachOther(on: .w2, .w3)
+                try await cluster.expectHealthy(controlPlane: [.cp1], workers: Self.workers)
+                try await cluster.slipway("delete", "cluster", cluster.name, "--yes").expect(0)
             }
         }
     }

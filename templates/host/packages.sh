@@ -15,6 +15,7 @@ install_missing() {
     fi
     # One unreachable archive fails the update, but the others may have everything that is needed.
     run_apt update -qq || :
+    # A host without an archive can do without public certificate authorities. Slipway warns about that later.
     # shellcheck disable=SC2086 # a list
-    run_apt install -qq --yes --no-install-recommends --no-remove $packages
+    run_apt install -qq --yes --no-install-recommends --no-remove $packages || [ "$packages" = ca-certificates ]
 }

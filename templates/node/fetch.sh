@@ -38,7 +38,7 @@ fetch() {
 case $1 in
 *=*) if [ "$(cat "$archive" 2>/dev/null)" = "$digest" ]; then exit 0; fi ;;
 esac
-command -v curl >/dev/null 2>&1 || exit 69
+command -v curl >/dev/null 2>&1 || { echo "curl is not installed" >&2; exit 69; }
 mkdir -p "$folder"
 fetch
 case $1 in

@@ -7,6 +7,7 @@ for pair; do
     program=${pair%%:*}
     case $program in
     /*) [ -x "$program" ] ;;
+    update-ca-certificates) command -v "$program" >/dev/null 2>&1 || command -v update-ca-trust >/dev/null 2>&1 ;;
     *) command -v "$program" >/dev/null 2>&1 ;;
     esac || {
         echo "$program ${pair##*:}"

@@ -223,10 +223,3 @@ public actor HostLogins {
         if password == nil { password = .some(try await localUser.sudoPassword()) }
     }
 }
-
-extension HostResult {
-    /// A one-line reason for the script's failure.
-    var errorSummary: String {
-        errorText.split(separator: "\n").last.map(String.init) ?? "the command ended with status \(exitStatus)"
-    }
-}

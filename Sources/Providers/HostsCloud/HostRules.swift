@@ -254,7 +254,12 @@ struct HostRules {
         // Without `ip`, the host's addresses can't be determined.
         guard facts.has("apt-get"), facts.has("ip") else {
             let programs = facts.missing.map(\.program).joined(separator: ", ")
-            return [Finding(.error, "packages", "it lacks \(programs)", remedy: "install them; on Debian: apt-get install \(list)")]
+            let isUsable = facts.missing == [RequiredTools.authorities]
+            return [
+                Finding(
+                    isUsable ? .warning : .error, "packages", "it lacks \(programs)",
+                    remedy: "install them; on Debian: apt-get install \(list)")
+            ]
         }
         return [
             Finding(

@@ -58,7 +58,7 @@ import Testing
         let images = ImageImport(
             login: MachineLogin(hosts: hosts, secretsCache: try Sample.secretsCache()), hasInternetAccess: false,
             assets: { _, _ in throw UnexpectedCall("assets") })
-        try await images.bring([#require(ContainerImage("web:2"))], to: Sample.worker, state: state)
+        try await images.bring([#require(ContainerImage("web:2"))], to: Sample.worker, state: state, warn: { Issue.record("\($0)") })
         let release = try #require(hosts.calls.last?.script)
         #expect(release.contains(" slipway.invalid/pause:1 slipway.dev/pause:1 ") && release.contains(" docker.io/library/web:2 "))
         #expect(hosts.calls.count == 2)

@@ -252,10 +252,29 @@ import Testing
         hosts.on("cat /opt/slipway/bin/.version")
         hosts.on("sha256sum /opt")
         hosts.on("start /opt/slipway/bin/")
-        hosts.on("https://releases.example/1.20.2/kube-proxy", status: BinaryFetch.unreachableStatus)
+        hosts.on(
+            "https://releases.example/1.20.2/kube-proxy", status: BinaryFetch.unreachableStatus,
+            error: "curl: (77) error setting certificate file\n")
         hosts.allowUploads()
-        _ = try await fetching(hosts).perform(install, in: harness().context)
+        let harness = harness()
+        var context = harness.context
+        let warnings = CallLog()
+        context.warn = { warnings.add($0) }
+        _ = try await fetching(hosts).perform(install, in: context)
+        #expect(warnings.all.count == 1 && warnings.all.first?.hasSuffix("curl: (77) error setting certificate file") == true)
         #expect(hosts.uploads.map(\.path).sorted() == [".version", "kube-proxy", "kubelet"].map { "/opt/slipway/bin/\($0)" })
+    }
+
+    /// Such a host may be in a cluster already, and have no archive to install the package from.
+    @Test func missingAuthoritiesAreOnlyAWarning() async throws {
+        let hosts = FakeHosts()
+        let answer = "update-ca-certificates ca-certificates\n"
+        hosts.on("ca-certificates", status: 1, says: answer)
+        let harness = harness()
+        let checked = HostResult(exitStatus: 1, output: Array(answer.utf8), errorOutput: [])
+        let check = HostScript(.checkTools, RequiredTools.check(for: .worker))
+        try await fetching(hosts).installMissing(checked, check: check, on: Sample.worker, context: harness.context)
+        #expect(harness.progress.last?.contains("can't pull images from public registries") == true)
     }
 
     @Test func imageIsUploadedIfThePullFails() async throws {
@@ -264,10 +283,13 @@ import Testing
         for pulls in [true, false] {
             let hosts = FakeHosts()
             hosts.on("images ls", status: 1)
-            hosts.on("images pull", status: pulls ? 0 : 1)
+            hosts.on("images pull", status: pulls ? 0 : 1, error: "ctr: 429 Too Many Requests\n")
             hosts.on("images import")
             hosts.allowUploads()
-            try await fetching(hosts).images.bring([image], to: Sample.worker, state: state)
+            var warnings: [String] = []
+            try await fetching(hosts).images.bring([image], to: Sample.worker, state: state, warn: { warnings.append($0) })
+            let warning = "\(Sample.worker) could not pull \(image), so this computer uploads it: ctr: 429 Too Many Requests"
+            #expect(warnings == (pulls ? [] : [warning]))
             #expect(hosts.uploads.isEmpty == pulls && hosts.calls.count == (pulls ? 3 : 4))
         }
     }

@@ -55,13 +55,18 @@ struct HostsMock: Sendable {
     var passwordFile: String { "\(folder)/password" }
 
     /// Runs `body` with new hosts, and always removes them afterwards. On failure, their journals are saved as artifacts.
-    static func with(_ harness: Harness, hosts: [Host] = Host.containers, _ body: (HostsMock) async throws -> Void) async throws {
+    /// - Parameter minimal: A host that has only the packages of a minimal Debian.
+    static func with(_ harness: Harness, hosts: [Host] = Host.containers, minimal: Host? = nil, _ body: (HostsMock) async throws -> Void)
+        async throws
+    {
         let mock = HostsMock(harness: harness, hosts: hosts)
         let start = ContinuousClock.now
         var failure: (any Error)?
         let ended = try await harness.run(
             script, ["up", mock.folder, "\(getpid())"],
-            environment: ["SLIPWAY_TEST_HOSTS": hosts.map(\.rawValue).joined(separator: " ")]
+            environment: [
+                "SLIPWAY_TEST_HOSTS": hosts.map(\.rawValue).joined(separator: " "), "SLIPWAY_TEST_MINIMAL_HOST": minimal?.rawValue ?? "",
+            ]
         ) { program in
             // Throwing from this closure would kill the script before it cleans up.
             do {

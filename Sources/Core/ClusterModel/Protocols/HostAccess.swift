@@ -111,4 +111,10 @@ public struct HostResult: Sendable, Equatable {
 
     public var text: String { String(decoding: output, as: UTF8.self) }
     public var errorText: String { String(decoding: errorOutput, as: UTF8.self) }
+
+    /// A one-line reason for the script's failure.
+    public var errorSummary: String {
+        errorText.split(whereSeparator: \.isNewline).last.map { TerminalText.clean(String($0)) }
+            ?? "the command ended with status \(exitStatus)"
+    }
 }

@@ -197,7 +197,9 @@ package struct AddonDriver: Driver {
             let wanted = spec.images(of: addon, on: machine.role, for: version)
             for attempt in 1...3 {
                 do {
-                    try await absent.unlessRemoved(name) { try await images.bring(wanted, for: addon.name, to: name, state: state) }
+                    try await absent.unlessRemoved(name) {
+                        try await images.bring(wanted, for: addon.name, to: name, state: state, warn: context.warn)
+                    }
                     return nil
                 } catch let error as SlipwayError {
                     let isDown = await hasGoneDown(machine, after: error, state: state)

@@ -187,14 +187,13 @@ extension MachineDriver {
             }
             if result.exitStatus == BinaryFetch.unreachableStatus {
                 // If one upstream is unreachable, the others probably are too. Don't wait for each to time out.
-                context.progress("the machine cannot reach \(origin.url): uploading its binaries from this host")
+                context.warn("\(machine) could not download \(origin.url), so this computer uploads its binaries: \(result.errorSummary)")
                 return files[index...].joined().map(\.placement) + others
             }
             guard result.exitStatus == 0 else {
                 throw SlipwayError(
                     .failed, at: Address(.host, machine), doing: "fetching \(origin.url)",
-                    cause: result.errorText.split(separator: "\n").last.map(String.init)
-                        ?? "the command ended with status \(result.exitStatus)",
+                    cause: result.errorSummary,
                     hint: "run the same command again, or use another source with --assets", retry: .transient)
             }
         }

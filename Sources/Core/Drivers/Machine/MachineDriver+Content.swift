@@ -136,7 +136,7 @@ extension MachineDriver {
         if facts.specDigest != nil && reconfiguresRuntime || !facts.damaged(.image).isEmpty {
             try await images.importPauseImage(to: machine, state: state)
         }
-        if !facts.damaged(.addonImage).isEmpty { try await images.restoreAddonImages(on: machine, state: state) }
+        if !facts.damaged(.addonImage).isEmpty { try await images.restoreAddonImages(on: machine, state: state, warn: context.warn) }
         // Nothing is running on a new machine, and querying systemd for each unit would delay its start by seconds.
         if facts.specDigest == nil, facts.services.values.allSatisfy({ $0 == "inactive" }) { (effects.restart, effects.reload) = ([], []) }
         if change?.runsSetupScript == true || input.settings.rerunsSetupScript(after: changed) {

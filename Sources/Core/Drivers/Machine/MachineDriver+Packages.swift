@@ -24,6 +24,10 @@ extension MachineDriver {
             checked = try await login.hosts.run(check, on: endpoint, timeout: .seconds(20))
         }
         guard checked.exitStatus != 0 else { return }
+        guard RequiredTools.missing(in: checked.text) != [RequiredTools.authorities] else {
+            let package = RequiredTools.authorities.package
+            return context.warn("\(machine) can't pull images from public registries until its package \(package) is installed")
+        }
         let missing = RequiredTools.missing(in: checked.text).map { "\($0.program) (package \($0.package))" }
         throw SlipwayError(
             .failed, doing: "checking for required programs",

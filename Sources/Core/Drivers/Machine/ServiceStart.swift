@@ -54,7 +54,7 @@ struct ServiceStart {
         let early = services.contains(.containerd) ? services.prefix { $0 != .containerd } + [.containerd] : []
         try await startTogether(early, on: machine, state: state, context: context)
         if services.contains(.containerd) || services.contains(.kubelet) && !freshImports.take(machine) {
-            try await images.importAll(to: machine, state: state, progress: context.progress)
+            try await images.importAll(to: machine, state: state, context: context)
             if !services.contains(.kubelet), state.machines[machine]?.isNew == true { freshImports.add(machine) }
         }
         try await startTogether(services.filter { !early.contains($0) }, on: machine, state: state, context: context)

@@ -15,6 +15,9 @@ public enum RequiredTools {
         }
     }
 
+    /// The public certificate authorities, which a minimal Debian lacks. A machine works without them, but can't pull from public registries.
+    public static let authorities = Missing(program: "update-ca-certificates", package: "ca-certificates")
+
     /// Returns a script that exits with 0 if all tools exist, and otherwise prints one line per missing tool.
     /// - Parameters:
     ///   - version: The Kubernetes version, which determines what Slipway installs itself. Nil requires everything from the system.
@@ -43,6 +46,7 @@ public enum RequiredTools {
             ("systemctl", "systemd"), ("tar", "tar"), ("sha256sum", "coreutils"), ("ip", "iproute2"), ("iptables", "iptables"),
             ("iptables-restore", "iptables"), ("socat", "socat"), ("mount", "mount"), ("ps", "procps"),
             ("ping", "iputils-ping"), ("modprobe", "kmod"), ("curl", "curl"), ("getent", "libc-bin"),
+            (authorities.program, authorities.package),
         ]
         let runtime: [(String, String)] = [
             // Only older releases of kube-proxy run conntrack, and cloud images lack it.
