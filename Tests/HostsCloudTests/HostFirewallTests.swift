@@ -25,6 +25,14 @@ import Testing
         #expect(ports == ["2379,2380,2381,\(api.isEmpty ? "" : "6443,")10248,10249,10250,10256,10257,10259", "10248,10249,10250,10256"])
     }
 
+    @Test func loadBalancerPortsAreClosedToo() async throws {
+        let harness = try await HostsHarness.withTwoHosts()
+        var cluster = Self.cluster(firewall: true, api: [])
+        cluster.spec.cloud.hosts?.loadBalancerAddresses = IPv4Range("10.0.0.200-10.0.0.210")
+        try await publish(cluster, in: harness)
+        #expect(harness.hosts.host(2).tableScript.contains("\nPORTS=10248,10249,10250,10256,9120,17472\n"))
+    }
+
     @Test func olderClusterStaysOpenUntilItsSpecSaysOtherwise() async throws {
         let harness = try await HostsHarness.withTwoHosts()
         var digests: [String?] = []

@@ -104,6 +104,8 @@ public struct AddonInput: Sendable {
     public var clusterName = ""
     /// Image tag overrides from `MirrorVersions.images`.
     public var imageTags: [String: String]?
+    /// The nodes' containerd, or nil for the distribution's.
+    var containerd: ComponentVersion?
     /// The region, or nil on clouds without regions.
     public var region: String?
     /// The control plane's first zone, for cloud resources that need one.
@@ -150,6 +152,7 @@ public struct AddonInput: Sendable {
         loadBalancerAddresses = spec.cloud.hosts?.loadBalancerAddresses
         autoscalerFlags = spec.autoscaler?.flags ?? [:]
         imageTags = spec.assets.versions(for: version).images
+        containerd = try spec.companions(for: version)?.containerd
         region = spec.cloud.place.region
         firstZone = spec.controlPlane.zones.first
         cloudTags = spec.cloud.settings.tags ?? [:]

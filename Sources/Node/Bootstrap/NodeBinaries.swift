@@ -72,7 +72,7 @@ public struct NodeBinaries: Sendable {
     public static let diskCheckScript = HostScript(
         .checkDiskSpace,
         """
-        free=$(df -Pm \(NodePaths.binaries) | awk 'NR == 2 { print $4 }')
+        free=$(df -Pk \(NodePaths.binaries) | awk 'NR == 2 { print int($4 / 1024) }')
         staged=$(du -cm \(NodePaths.binaries)/*\(NodeBinary.stagedSuffix) 2>/dev/null | awk 'END { print $1 + 0 }')
         if test -e \(NodePaths.binariesVersion) && [ "$staged" -eq 0 ] && [ "$free" -lt \(megabytesForUpgrade) ]; then
             echo "\(NodePaths.binaries) has $free MB free, and the new release needs \(megabytesForUpgrade): nothing was stopped" >&2

@@ -18,7 +18,7 @@ struct HostFirewall {
         guard inventory.closesPorts else { return nil }
         settings = """
             MEMBERS=\(Self.membersPath)
-            PORTS=\(Self.ports(on: role, limitsAPI: !inventory.apiSources.isEmpty).map(\.description).joined(separator: ","))
+            PORTS=\(Self.ports(on: role, inventory: inventory).map(\.description).joined(separator: ","))
             POD_CIDR=\(inventory.network.podCIDR)
             POD_LINKS="\(inventory.network.connectsPods ? "cni0 slipway0" : "+")"
             API_SOURCES="\(inventory.apiSources.map(\.description).joined(separator: " "))"
@@ -26,8 +26,10 @@ struct HostFirewall {
     }
 
     /// Includes the ports that are on loopback by default, because a component's flags can move them. An etcd on a worker is its owner's.
-    private static func ports(on role: MachineRole, limitsAPI: Bool) -> [Int] {
-        let node = [NodePorts.kubeletHealth, NodePorts.proxyMetrics, NodePorts.kubelet, NodePorts.proxyHealth]
+    private static func ports(on role: MachineRole, inventory: HostInventory) -> [Int] {
+        let limitsAPI = !inventory.apiSources.isEmpty
+        var node = [NodePorts.kubeletHealth, NodePorts.proxyMetrics, NodePorts.kubelet, NodePorts.proxyHealth]
+        if inventory.settings.loadBalancerAddresses != nil { node += [NodePorts.loadBalancerMetrics, NodePorts.loadBalancerHealth] }
         guard role == .controlPlane else { return node }
         return [NodePorts.etcdClient, NodePorts.etcdPeer, NodePorts.etcdMetrics] + (limitsAPI ? [NodePorts.api] : []) + node
             + [NodePorts.controllerManager, NodePorts.scheduler]

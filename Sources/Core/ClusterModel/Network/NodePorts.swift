@@ -20,4 +20,7 @@ public enum NodePorts {
     public static let proxyMetrics = 10249
     /// The default of Prometheus' node exporter, which users install.
     public static let nodeExporter = 9100
+    /// The ports of MetalLB's speaker, which uses the host's network.
+    public static let loadBalancerMetrics = 9120
+    public static let loadBalancerHealth = 17472
 }

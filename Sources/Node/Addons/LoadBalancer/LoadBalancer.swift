@@ -6,6 +6,8 @@ extension Addon {
         name: AddonSpec.loadBalancer, fits: { $0.sharesHost || $0.usesExistingHosts },
         // The speakers read v1 EndpointSlices.
         oldestMinor: 21,
-        images: { _ in ["controller", "speaker"].map { ContainerImage(registry: "quay.io", "metallb/\($0)", tag: "v0.16.1") } },
+        images: { _ in
+            ["controller", "speaker"].map { ContainerImage(registry: "quay.io", "metallb/\($0)", tag: LoadBalancerManifests.version) }
+        },
         manifests: { LoadBalancerManifests($0).text })
 }

@@ -3,6 +3,8 @@ import ClusterModel
 /// The MetalLB manifests for layer 2 mode. MetalLB exits if any of its CRDs is missing, so all are installed. They have no schemas, because
 /// only Slipway writes these objects.
 struct LoadBalancerManifests {
+    static let version = "v0.16.1"
+
     private let input: AddonInput
 
     init(_ input: AddonInput) { self.input = input }
@@ -52,6 +54,17 @@ struct LoadBalancerManifests {
             return "of the machines"
         }
         return "\(addresses.first)-\(addresses.last)"
+    }
+
+    /// Returns a container's probes, each on a new line. A mirror's other release may have no health port.
+    /// - Parameter host: The address that the program listens on, if that isn't the pod's.
+    private func probes(of name: String, host: String? = nil) -> String {
+        let tag = input.imageTags?["quay.io/metallb/\(name)"] ?? Self.version
+        guard tag == Self.version else { return "" }
+        let place = (host.map { "host: \($0), " } ?? "") + "port: \(NodePorts.loadBalancerHealth)"
+        return [("livenessProbe", "/healthz"), ("readinessProbe", "/readyz")].map { probe, path in
+            "\n          \(probe): {httpGet: {\(place), path: \(path)}, initialDelaySeconds: 10, timeoutSeconds: 5}"
+        }.joined()
     }
 
     private static let security = "{allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}"
@@ -176,7 +189,7 @@ struct LoadBalancerManifests {
                     - {name: METALLB_POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
                     - {name: METALLB_ML_SECRET_NAME, value: memberlist}
                     - {name: METALLB_DEPLOYMENT, value: controller}
-                  resources: {requests: {cpu: 10m, memory: 40Mi}}
+                  resources: {requests: {cpu: 10m, memory: 40Mi}}\(probes(of: "controller"))
                   securityContext: \(Self.security)
         ---
         apiVersion: apps/v1
@@ -204,7 +217,7 @@ struct LoadBalancerManifests {
                     - {name: METALLB_ML_BIND_ADDR, valueFrom: {fieldRef: {fieldPath: status.podIP}}}
                     - {name: METALLB_ML_LABELS, value: "app=metallb,component=speaker"}
                     - {name: METALLB_ML_SECRET_KEY_PATH, value: /etc/ml_secret_key}
-                  resources: {requests: {cpu: 10m, memory: 40Mi}}
+                  resources: {requests: {cpu: 10m, memory: 40Mi}}\(probes(of: "speaker", host: "127.0.0.1"))
                   securityContext:
                     allowPrivilegeEscalation: false
                     readOnlyRootFilesystem: true
