@@ -1,7 +1,7 @@
 # The one entry point for people. The work itself is in scripts/.
 
 .DEFAULT_GOAL := help
-.PHONY: help install dist image container package release man build assets demo check test test-unit test-long test-aws test-hetzner test-current bench lint golden pictures clean
+.PHONY: help install dist image container package release man build assets demo check test test-unit test-long test-aws test-hetzner test-current test-official bench lint golden pictures clean
 MAKEFLAGS += --no-print-directory
 PREFIX ?= /usr/local
 
@@ -13,7 +13,7 @@ endif
 endif
 
 help: ## show this list
-	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-12s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
+	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-13s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
 
 demo: ## create a cluster, validate it, resize its workers under load, delete it (as root)
 	@scripts/demo
@@ -74,6 +74,9 @@ test-hetzner: ## test in your Hetzner Cloud project, for less than 1 EUR; asks f
 
 test-current: ## only the stories of a cluster's life, in their long form (as root; RELEASE=1.33.4 for another Kubernetes)
 	@scripts/test --current $(RELEASE)
+
+test-official: ## test-current, and the README's commands with the official downloads and images (as root; needs the internet)
+	@SLIPWAY_TEST_OFFICIAL=1 scripts/test --current
 
 bench: ## measure beside floors and peers in one run; prints ratios (as root; Benchmarks/scripts/bench PART for a part)
 	@Benchmarks/scripts/bench

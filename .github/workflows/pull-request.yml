@@ -30,6 +30,9 @@ jobs:
           restore-keys: ccache-${{ runner.arch }}-
       - name: Install make
         run: apt-get update && apt-get install --yes make
+      - uses: mamba-org/setup-micromamba@d7c9bd84e824b79d2af72a2d4196c7f4300d3476 # v3.0.0
+        with:
+          init-shell: none
       - run: make lint
       - run: make test-unit
       - uses: actions/upload-artifact@ea165f8d65b6e75b540449e92b4886f43607fa02 # v4.6.2

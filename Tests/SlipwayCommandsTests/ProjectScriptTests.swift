@@ -133,4 +133,26 @@ import Testing
         }
         #expect(words.contains("HCLOUD_TOKEN") && !run.output.contains("planted") && run.output.hasSuffix("--to\n../my store\n"))
     }
+
+    /// A copy of the scripts in which every download of the official release fails, and the packages would be the next source.
+    private static let brokenDownload = #"""
+        cp -r "$ROOT/scripts" .
+        export SLIPWAY_CACHE=$PWD/cache
+        fake micromamba true
+        fake slipway 'echo 429 Too Many Requests >&2; exit 69'
+        install -D bin/slipway .build/debug/slipway
+        for name in setup build; do cp /bin/true scripts/$name; done
+        printf '#!/bin/sh\nmkdir "$1"; echo v1.34.3 >"$1/stable.txt"\n' >scripts/prepare/assets-from-packages
+
+        """#
+
+    @Test(arguments: [
+        ("CI=true", true, false), ("SLIPWAY_NO_FALLBACK=1", true, false), ("SLIPWAY_TEST_OFFICIAL=1", false, false),
+        ("CI=true", false, true), ("CI=", true, true),
+    ])
+    func mirrorFallsBackOnlyWhereThatHidesNothing(setting: String, isOnline: Bool, fallsBack: Bool) async throws {
+        let run = try await run(Self.brokenDownload + "fake curl \(isOnline); \(setting) scripts/prepare/assets")
+        #expect(run.code == (fallsBack ? 0 : 1), "\(run)")
+        #expect(run.messages.contains(isOnline ? "429 Too Many Requests" : "out of reach"), "\(run)")
+    }
 }

@@ -19,6 +19,9 @@ enum Setup {
 
     static let mirror = environment["SLIPWAY_TEST_MIRROR"] ?? ""
 
+    /// Whether the README's commands may use the internet, as in `make test-official`.
+    static let usesOfficialSource = environment["SLIPWAY_TEST_OFFICIAL"]?.isEmpty == false
+
     /// The newest release of Kubernetes that the mirror has.
     static let release = release(in: "stable.txt")
     /// The mirror's newest release of the previous minor version. Nil for a mirror of 1.20.
