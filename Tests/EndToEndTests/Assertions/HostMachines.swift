@@ -1,5 +1,6 @@
 import Foundation
 import Glibc
+import HostFiles
 
 /// A cluster's machines as the host's kernel sees them, inspected without going through Slipway.
 struct HostMachines: Sendable {
@@ -127,9 +128,8 @@ struct HostMachines: Sendable {
     }
 
     private static func removeCgroup(_ folder: String) async throws {
-        for name in names(in: folder) {
-            var found = stat()
-            if lstat("\(folder)/\(name)", &found) == 0, found.st_mode & S_IFMT == S_IFDIR { try await removeCgroup("\(folder)/\(name)") }
+        for name in names(in: folder) where (try? FileStatus(at: "\(folder)/\(name)"))?.isFolder == true {
+            try await removeCgroup("\(folder)/\(name)")
         }
         _ = try await until(every: .milliseconds(50), "the cgroup \(folder) is removed") { () -> Bool? in
             rmdir(folder) == 0 || errno == ENOENT ? true : nil

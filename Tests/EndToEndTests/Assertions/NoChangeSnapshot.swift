@@ -1,5 +1,5 @@
 import Foundation
-import Glibc
+import HostFiles
 
 /// A snapshot of everything that a no-op run must leave alone. Snapshots from before and after must be equal.
 struct NoChangeSnapshot: Sendable {
@@ -86,19 +86,17 @@ struct NoChangeSnapshot: Sendable {
         guard depth > 0 else { return [] }
         return HostMachines.names(in: folder).flatMap { name -> [String] in
             let path = "\(folder)/\(name)"
-            var found = stat()
-            guard lstat(path, &found) == 0 else { return [] }
-            return found.st_mode & S_IFMT == S_IFDIR ? files(under: path, below: depth - 1) : [path]
+            guard let found = try? FileStatus(at: path) else { return [] }
+            return found.isFolder ? files(under: path, below: depth - 1) : [path]
         }
     }
 
     /// Returns a file's inode, size, modification time and content hash.
     private static func fingerprint(_ path: String) throws -> String {
-        var found = stat()
-        try check(lstat(path, &found) == 0, "\(path) cannot be inspected")
+        let found = try unwrap(try FileStatus(at: path), "\(path) cannot be inspected")
         let content = try Data(contentsOf: URL(filePath: path))
         // Every session starts a new journal, so only the content is compared.
         if path.hasSuffix("/journal.jsonl") { return "\(content.count) \(content.hashValue)" }
-        return "\(found.st_ino) \(found.st_size) \(found.st_mtim.tv_sec).\(found.st_mtim.tv_nsec) \(content.hashValue)"
+        return "\(found.inode) \(found.size) \(found.modified.timeIntervalSince1970) \(content.hashValue)"
     }
 }
