@@ -52,6 +52,16 @@ struct DeleteTests {
         #expect(left.isSuperset(of: ["load_balancers/mine", "servers/db", "networks/demo-0123abcd"]))
     }
 
+    @Test func `The plan names another server that uses the firewall`() async throws {
+        let project = try await Project.withNetwork()
+        try await project.create(1)
+        let firewalls = #"[{"firewall": \#(try await project.firstID("firewalls"))}]"#
+        try await project.call(
+            "POST", "/servers", #"{"name": "db", "server_type": "cpx22", "image": "debian-13", "firewalls": \#(firewalls)}"#)
+        let warnings = try await project.laterCloud().warnings(onDeleting: Project.cluster)
+        #expect(warnings.last == "the firewall and the network are kept until you take the firewall off these servers: db")
+    }
+
     @Test func `Only volumes with the cluster's uid are listed and deleted`() async throws {
         let project = try await Project()
         var ids: [String] = []

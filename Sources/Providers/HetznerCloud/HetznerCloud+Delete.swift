@@ -12,7 +12,7 @@ extension HetznerCloud {
 
     private func attachments(_ inventory: Inventory) async throws -> Attachments {
         var found = Attachments()
-        for id in inventory.network?.loadBalancers ?? [] where id != inventory.loadBalancer?.id {
+        for id in try await loadBalancers(in: inventory.network) where id != inventory.loadBalancer?.id {
             guard let balancer = try await api.find(Hetzner.LoadBalancer.self, id: id) else { continue }
             if balancer.isOfService {
                 found.loadBalancers.append(balancer)
@@ -24,6 +24,19 @@ extension HetznerCloud {
             if let server = try await api.find(Hetzner.Server.self, id: id) { found.foreign.append("server \(server.name)") }
         }
         return found
+    }
+
+    /// The API's schema doesn't promise that a network lists its load balancers.
+    private func loadBalancers(in network: Hetzner.Network?) async throws -> [Int] {
+        guard let network else { return [] }
+        if let listed = network.loadBalancers { return listed }
+        return try await api.list(Hetzner.LoadBalancer.self).filter { $0.isAttached(to: network.id) }.map(\.id)
+    }
+
+    /// Returns the names of the servers that use the cluster's firewall, and aren't the cluster's.
+    private func foreignUsers(ofFirewallIn inventory: Inventory) async throws -> [String] {
+        let others = Set(inventory.firewall?.servers ?? []).subtracting(inventory.servers.map(\.id))
+        return try await others.sorted().concurrentMap { try await self.api.find(Hetzner.Server.self, id: $0)?.name }.compactMap(\.self)
     }
 
     public func warnings(onDeleting cluster: ClusterIdentity) async throws -> [String] {
@@ -44,6 +57,10 @@ extension HetznerCloud {
             }
             if !found.foreign.isEmpty {
                 warnings.append("the network is kept until you detach what isn't the cluster's: \(found.foreign.joined(separator: ", "))")
+            }
+            let users = try await foreignUsers(ofFirewallIn: inventory).joined(separator: ", ")
+            if !users.isEmpty {
+                warnings.append("the firewall and the network are kept until you take the firewall off these servers: \(users)")
             }
             return warnings
         }

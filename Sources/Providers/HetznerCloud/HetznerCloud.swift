@@ -46,9 +46,12 @@ public final class HetznerCloud: CloudWithDefaults, FloatingAddressService, Load
     }
 
     /// Reads `HCLOUD_TOKEN`, `HCLOUD_ENDPOINT` and the proxy variables.
+    /// - Parameter isForDeletion: See `CloudLocation.isForDeletion`.
     /// - Throws: `.usage` if there is no token, or a variable is malformed.
-    public init(environment: [String: String], context: RunContext = .live, say: @escaping @Sendable (String) -> Void) throws {
-        let api = try HetznerAPI(environment: environment, context: context, say: say)
+    public init(
+        environment: [String: String], isForDeletion: Bool = false, context: RunContext = .live, say: @escaping @Sendable (String) -> Void
+    ) throws {
+        let api = try HetznerAPI(environment: environment, isForDeletion: isForDeletion, context: context, say: say)
         self.api = api
         actions = ActionPoller(api: api, context: context)
         self.context = context
@@ -98,7 +101,7 @@ public final class HetznerCloud: CloudWithDefaults, FloatingAddressService, Load
             let body = fields.merging(["name": .string(name), "labels": Labels.json(tags, of: cluster)])
             let response: Envelope<Item> = try await api.send("POST", Item.collection, body: body)
             guard let item = response.items.first else {
-                throw HetznerError(operation: "POST \(Item.collection)", code: HetznerError.noResponse, message: "the response is empty")
+                throw HetznerError(operation: "POST \(Item.collection)", missing: Item.key)
             }
             return (item, response.actions)
         } catch let error as HetznerError {

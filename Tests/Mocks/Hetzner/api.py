@@ -12,6 +12,7 @@ import balancers  # noqa: F401, because importing it registers its operations
 import catalog
 import resources  # noqa: F401, because importing it registers the other operations
 from checks import Object, Refusal, check_shape, require, selector, valid
+from fields import FieldChange
 from project import KINDS, OPERATIONS, Project
 
 BUDGET = 3600
@@ -38,6 +39,7 @@ class API:
         self.token, self.read_only_token = secrets.token_hex(32), secrets.token_hex(32)
         self.log: list[Object] = []
         self.faults: list[Object] = []
+        self.field_change = FieldChange([])
         self.refilled = time.monotonic()
 
     def answer(self, method: str, url: str, headers: dict[str, str], text: str) -> Response:
@@ -55,6 +57,8 @@ class API:
             require(not text or headers.get("content-type", "").startswith("application/json"), "json_error", "the body isn't JSON")
             self.project.doom = fault["code"] if fault.get("kind") == "action" else None
             response = self.perform(method, url, text)
+            if response.body and self.field_change.fields:
+                response.body = self.field_change.apply(response.body)
         except Refusal as refusal:
             response = Response(refusal.status, refusal.body)
         finally:

@@ -8,6 +8,7 @@ from datetime import datetime, timezone
 
 from api import API
 from checks import Object, check_shape, valid
+from fields import FieldChange
 from project import KINDS, timestamp
 
 
@@ -25,6 +26,10 @@ def call(api: API, body: Object) -> object:
 def add_fault(api: API, body: Object) -> None:
     check_shape(body, {"operation!": str, "kind!": {"error", "lost", "action"}, "code": str, "after": int, "count": int})
     api.faults.append({"after": 0, "count": 1, "code": "server_error"} | body)
+
+
+def change_fields(api: API, body: Object) -> None:
+    api.field_change = FieldChange(**body)
 
 
 def change_settings(api: API, body: Object) -> None:
@@ -98,6 +103,7 @@ COMMANDS: dict[str, Callable[[API, Object], object]] = {
     "call": call,
     "fault": add_fault,
     "nofault": lambda api, _: api.faults.clear(),
+    "fields": change_fields,
     "set": change_settings,
     "sellout": sell_out,
     "restock": restock,

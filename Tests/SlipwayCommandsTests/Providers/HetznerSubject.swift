@@ -17,7 +17,9 @@ struct HetznerSubject: CatalogSubject {
         try await mock.set(["actionSeconds": 0, "attachSeconds": 0, "healthSeconds": 0])
         try await MockedCloud.withShells(.hetzner) { own, other in
             let clouds = [own, other].map { shell in
-                MockedCloud(shell, environment: mock.environment) { try HetznerCloud(environment: $1, context: $2, say: { _ in }) }
+                MockedCloud(shell, environment: mock.environment) {
+                    try HetznerCloud(environment: $1, isForDeletion: $0.isForDeletion, context: $2, say: { _ in })
+                }
             }
             try await body(HetznerSubject(mock: mock, own: clouds[0], other: clouds[1], otherProject: otherProject))
         }

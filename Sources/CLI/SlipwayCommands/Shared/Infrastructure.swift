@@ -19,7 +19,8 @@ extension Infrastructure {
         var forInventory: (@Sendable (HostInventory) -> (cloud: any Cloud, hosts: any HostAccess))?
         switch place.provider {
         case .aws: cloud = try AWSCloud(settings: AWSSettings(), region: place.region, say: say)
-        case .hetzner: cloud = try HetznerCloud(environment: CommandEnvironment.current.environment, say: say)
+        case .hetzner:
+            cloud = try HetznerCloud(environment: CommandEnvironment.current.environment, isForDeletion: place.isForDeletion, say: say)
         case .local:
             var local = LocalCloud(progress: say)
             local.commandAsRoot = Console.current.invocation.asRoot(environment: CommandEnvironment.current.environment)

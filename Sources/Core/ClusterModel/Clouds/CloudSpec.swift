@@ -137,6 +137,8 @@ public struct CloudLocation: Sendable, Hashable {
     public var region: String?
     /// The known hosts, or nil on clouds that can list their own machines.
     public var inventory: HostInventory?
+    /// Whether the cloud is only used to delete a cluster, and so may ignore the parts of its responses that don't matter for that.
+    public var isForDeletion = false
 
     public init(_ provider: CloudProvider, region: String? = nil) {
         self.provider = provider

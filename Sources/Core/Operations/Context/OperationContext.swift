@@ -48,7 +48,9 @@ public struct OperationContext: Sendable {
         self.run = run
         self.store = store
         self.infrastructure = { place in
-            try infrastructure(CloudLocation(place.provider, region: place.region)).with(place.inventory).guardingCloud()
+            var withoutHosts = place
+            withoutHosts.inventory = nil
+            return try infrastructure(withoutHosts).with(place.inventory).guardingCloud()
         }
         self.interrupt = interrupt
         self.emit = emit

@@ -73,6 +73,7 @@ final class ActionPoller: Sendable {
         for start in stride(from: 0, to: due.count, by: 25) {
             let query: HetznerAPI.Query = due[start...].prefix(25).map { ("id", "\($0)") }
             let response: Envelope<Hetzner.Action> = try await api.send("GET", Hetzner.Action.collection, query: query)
+            guard response.hasList else { throw HetznerError(operation: "GET /actions", missing: "actions") }
             state.withLock { state in
                 for action in response.items where state.actions[action.id] != nil { state.actions[action.id] = action }
             }

@@ -21,13 +21,15 @@ final class HetznerAPI: Sendable {
 
     private let endpoint: String
     private let token: Secret
+    private let isForDeletion: Bool
     private let clients: HTTPClients
     private let context: RunContext
     private let say: @Sendable (String) -> Void
     private let counts = Mutex<[String: Int]>([:])
 
     /// - Throws: `.usage` if the token or the endpoint is missing or malformed.
-    init(environment: [String: String], context: RunContext, say: @escaping @Sendable (String) -> Void) throws {
+    init(environment: [String: String], isForDeletion: Bool = false, context: RunContext, say: @escaping @Sendable (String) -> Void) throws
+    {
         let doing = "connecting to Hetzner Cloud"
         let token = Self.token(in: environment)
         guard let token, token.reveal().allSatisfy({ (33...126).contains($0) }) else {
@@ -48,6 +50,7 @@ final class HetznerAPI: Sendable {
         clients = HTTPClients(configuration, try ProxySettings(environment))
         self.endpoint = endpoint.hasSuffix("/") ? String(endpoint.dropLast()) : endpoint
         self.token = token
+        self.isForDeletion = isForDeletion
         self.context = context
         self.say = say
     }
@@ -71,6 +74,11 @@ final class HetznerAPI: Sendable {
         while let page = next {
             let paging: Query = [("page", "\(page)"), ("per_page", "\(Self.pageSize)")]
             let response: Envelope<Item> = try await send("GET", path, query: query + paging)
+            // Without these checks, a renamed field would look like a project without resources.
+            guard response.hasList else { throw HetznerError(operation: "GET \(path)", missing: "\(Item.key)s") }
+            guard response.hasPagination || response.items.count < Self.pageSize else {
+                throw HetznerError(operation: "GET \(path)", missing: "meta.pagination.next_page")
+            }
             items += response.items
             next = response.nextPage.flatMap { $0 > page ? $0 : nil }
         }
@@ -80,7 +88,11 @@ final class HetznerAPI: Sendable {
     /// Returns the cluster's resources of one kind, oldest first.
     func list<Item: LabeledResource>(_ kind: Item.Type, of cluster: ClusterIdentity) async throws -> [Item] {
         let selector = "\(Tag.clusterUID)=\(cluster.uid)"
-        return try await list(kind, [("label_selector", selector)]).filter { $0.belongs(to: cluster) }.sorted { $0.id < $1.id }
+        let selected = try await list(kind, [("label_selector", selector)])
+        if selected.contains(where: \.labels.isEmpty) {
+            throw HetznerError(operation: "GET \(Item.collection)", missing: "\(Item.key)s[].labels")
+        }
+        return selected.filter { $0.belongs(to: cluster) }.sorted { $0.id < $1.id }
     }
 
     /// Returns the resource with this name, which may belong to another cluster or to none.
@@ -91,7 +103,8 @@ final class HetznerAPI: Sendable {
     func find<Item: Resource>(_: Item.Type, id: Int) async throws -> Item? {
         do {
             let response: Envelope<Item> = try await send("GET", "\(Item.collection)/\(id)")
-            return response.items.first
+            guard let item = response.items.first else { throw HetznerError(operation: "GET \(Item.collection)/ID", missing: Item.key) }
+            return item
         } catch let error as HetznerError where error.code == "not_found" {
             return nil
         }
@@ -139,7 +152,12 @@ final class HetznerAPI: Sendable {
         }
         if (200..<300).contains(status) {
             // Most deletions have no body.
-            if let response = try? JSONDecoder().decode(Response.self, from: status == 204 ? Data("{}".utf8) : body) { return response }
+            let json = status == 204 ? Data("{}".utf8) : body
+            do {
+                return try JSONDecoder(isForDeletion: isForDeletion).decode(Response.self, from: json)
+            } catch {
+                if let problem = (error as? DecodingError)?.fieldProblem { throw HetznerError(operation: operation, fieldProblem: problem) }
+            }
         } else if let problem = (try? JSONDecoder().decode(JSONValue.self, from: body))?["error"], let code = problem["code"]?.text {
             throw HetznerError(operation: operation, code: code, message: problem["message"]?.text ?? "", status: status)
         }

@@ -14,6 +14,7 @@ struct HetznerError: Error, Sendable {
 
     static let noResponse = "no_response"
     static let invalidResponse = "invalid_response"
+    static let unexpectedField = "unexpected_field"
 
     /// Whether Hetzner accepted the request, and its action failed or never ended.
     var isFailedAction: Bool { status == 0 && code != Self.noResponse }
@@ -45,6 +46,11 @@ struct HetznerError: Error, Sendable {
         case Self.invalidResponse:
             error.code = .unreachable
             error.hint = "check HCLOUD_ENDPOINT, which ends in /v1"
+        case Self.unexpectedField:
+            error.code = .unreachable
+            error.hint =
+                "Hetzner's API may have changed: try a newer Slipway, or report this message; "
+                + "servers are billed until they are deleted, which needs only a few fields"
         case "not_found" where operation.hasPrefix("GET /") && !operation.contains("/ID"):
             // A list always exists, so the URL is wrong.
             error.code = .unreachable
@@ -62,4 +68,13 @@ struct HetznerError: Error, Sendable {
         }
         return error
     }
+}
+
+extension HetznerError {
+    /// Creates the error for a successful response that Slipway can't read.
+    init(operation: String, fieldProblem: String) {
+        self.init(operation: operation, code: Self.unexpectedField, message: "in the response, \(fieldProblem)", status: 200)
+    }
+
+    init(operation: String, missing field: String) { self.init(operation: operation, fieldProblem: "\(field) is missing") }
 }

@@ -40,10 +40,10 @@ extension Hetzner {
         var id: Int
         var name: String
         var labels: [String: String]
-        var publicNet: PublicNet
-        var privateNets: [Server.PrivateNet]
-        var services: [Service]
-        var targets: [Target]
+        @UnusedByDeletion var publicNet: PublicNet
+        @UnusedByDeletion var privateNets: [Server.PrivateNet]
+        @UnusedByDeletion var services: [Service]
+        @UnusedByDeletion var targets: [Target]
         var protection: Protection?
 
         enum CodingKeys: String, CodingKey {

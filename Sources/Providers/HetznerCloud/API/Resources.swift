@@ -52,7 +52,7 @@ enum Hetzner {
     struct Action: Resource {
         static let key = "action"
         var id: Int
-        var command: String
+        @UnusedByDeletion var command: String
         var status: String
         var error: Problem?
 
@@ -120,13 +120,13 @@ enum Hetzner {
         var id: Int
         var name: String
         var labels: [String: String]
-        var status: String
-        var location: Named
-        var type: Named
-        var publicNet: PublicNet
-        var privateNets: [PrivateNet]
+        @UnusedByDeletion var status: String
+        @UnusedByDeletion var location: Named
+        @UnusedByDeletion var type: Named
+        @UnusedByDeletion var publicNet: PublicNet
+        @UnusedByDeletion var privateNets: [PrivateNet]
         /// In GB. A type change keeps it.
-        var diskSize: Double
+        @UnusedByDeletion var diskSize: Double
         var protection: Protection?
 
         enum CodingKeys: String, CodingKey {
@@ -160,9 +160,9 @@ enum Hetzner {
         var id: Int
         var name: String
         var labels: [String: String]
-        var range: IPv4CIDR
-        var subnets: [Subnet]
-        var routes: [Route]
+        @UnusedByDeletion var range: IPv4CIDR
+        @UnusedByDeletion var subnets: [Subnet]
+        @UnusedByDeletion var routes: [Route]
         var servers: [Int]
         var loadBalancers: [Int]?
         var protection: Protection?
@@ -190,12 +190,20 @@ enum Hetzner {
         /// The API's schema doesn't promise labels for a firewall.
         var optionalLabels: [String: String]?
         /// The rules stay unparsed, so that those of others can be written back unchanged.
-        var rules: [JSONValue]
+        @UnusedByDeletion var rules: [JSONValue]
+        /// Servers, and label selectors with the servers that they match.
+        var appliedTo: [JSONValue]?
 
         var labels: [String: String] { optionalLabels ?? [:] }
 
+        var servers: [Int] {
+            let targets = (appliedTo ?? []).flatMap { [$0] + ($0["applied_to_resources"]?.elements ?? []) }
+            return targets.compactMap { $0["server"]?["id"]?.number }
+        }
+
         enum CodingKeys: String, CodingKey {
             case id, name, rules
+            case appliedTo = "applied_to"
             case optionalLabels = "labels"
         }
     }
@@ -205,7 +213,7 @@ enum Hetzner {
         var id: Int
         var name: String
         var labels: [String: String]
-        var ip: String
+        @UnusedByDeletion var ip: String
         var server: Int?
         var protection: Protection?
     }
@@ -229,7 +237,7 @@ enum Hetzner {
         var id: Int
         var name: String
         var labels: [String: String]
-        var size: Double
+        @UnusedByDeletion var size: Double
         var server: Int?
         var protection: Protection?
     }
@@ -240,6 +248,9 @@ struct Envelope<Item: Resource>: Decodable, Sendable {
     var items: [Item] = []
     var actions: [Hetzner.Action] = []
     var nextPage: Int?
+    /// Whether the response has a list, even an empty one.
+    var hasList = false
+    var hasPagination = false
 
     private struct Key: CodingKey {
         var stringValue: String
@@ -253,9 +264,12 @@ struct Envelope<Item: Resource>: Decodable, Sendable {
     init(from decoder: any Decoder) throws {
         let fields = try decoder.container(keyedBy: Key.self)
         items = try fields.decodeIfPresent([Item].self, forKey: Key(Item.key + "s")) ?? []
+        hasList = fields.contains(Key(Item.key + "s"))
         if let item = try fields.decodeIfPresent(Item.self, forKey: Key(Item.key)) { items.append(item) }
         if let action = try fields.decodeIfPresent(Hetzner.Action.self, forKey: Key("action")) { actions.append(action) }
         for name in ["actions", "next_actions"] { actions += try fields.decodeIfPresent([Hetzner.Action].self, forKey: Key(name)) ?? [] }
-        nextPage = try fields.decodeIfPresent(JSONValue.self, forKey: Key("meta"))?["pagination"]?["next_page"]?.number
+        let next = try fields.decodeIfPresent(JSONValue.self, forKey: Key("meta"))?["pagination"]?["next_page"]
+        nextPage = next?.number
+        hasPagination = next != nil
     }
 }

@@ -32,6 +32,7 @@ public struct DeleteCluster: Sendable {
             // Search for another cluster by the stored spec alone, because the stored machines may have the same names as its own.
             var place = state?.place ?? (isPlaceGiven ? nil : stored?.desired.spec.place) ?? lostAt
             if let state, isPlaceGiven { place = try await context.place(of: state, following: lostAt) }
+            place.isForDeletion = true
             place.inventory?.forgetsUnreachableHosts = forgetsMachines
             return try await ClusterSession.open(context, session, place: place) { open in
                 let cloud = open.cloud
