@@ -28,9 +28,9 @@ struct FirstRunTests {
         #expect(try await cloud.observe(Sample.identity).routes["\(range)"] == Sample.worker)
     }
 
-    @Test func addressesOfLoadBalancersDoNotUseTheQuota() async throws {
+    @Test(arguments: ["managed-addresses", "pool-addresses"]) func someAddressesDoNotUseTheQuota(_ kind: String) async throws {
         let account = try await Account()
-        try await account.setSwitch("managed-addresses", to: "4")
+        try await account.setSwitch(kind, to: "4")
         #expect(try await account.owner().send(EC2.DescribeAddressesRequest()).addresses.count == 4)
         var spec = Sample.spec()
         spec.cloud.aws?.topology = .private

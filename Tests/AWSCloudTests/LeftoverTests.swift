@@ -92,7 +92,9 @@ struct LeftoverTests {
             imageId: Sample.image, instanceType: "t3.medium", maxCount: 1, minCount: 1, subnetId: factory.subnet)
         let machines = try await factory.aws.send(run).instances.compactMap(\.instanceId)
         let cloud = try account.cloud()
-        let beside = try await cloud.warnings(onDeleting: Sample.identity)
+        let own = try #require(try await cloud.warnings(onDeleting: Sample.identity).first)
+        #expect(own.hasPrefix("these will be deleted with the network: 2 API load balancers, ") && own.hasSuffix("2 IAM roles"), "\(own)")
+        let beside = Array(try await cloud.warnings(onDeleting: Sample.identity).dropFirst())
         try #require(beside.count == 2, "\(beside)")
         #expect(beside[0].hasPrefix("these stay") && beside[0].contains("their-classic") && beside[0].contains("eks-cluster-sg-demo"))
         #expect(beside[1].hasSuffix("will block the deletion of its VPC: instance \(machines.joined())"), "\(beside)")
@@ -195,7 +197,7 @@ struct LeftoverTests {
         let ours = record.ids?["security group nodes"] ?? ""
         try await factory.classic("our-classic", before: ours)
         try await factory.network("our-network", before: ours)
-        let preview = try await cloud.warnings(onDeleting: Sample.identity)
+        let preview = Array(try await cloud.warnings(onDeleting: Sample.identity).dropFirst())
         try #require(preview.count == 2)
         #expect(preview[0].hasSuffix(": load balancer our-network, load balancer our-classic, security group k8s-elb-our-classic"))
         #expect(preview[1].contains("load balancer their-network, load balancer their-classic") && !preview[1].contains("our-"))
@@ -230,7 +232,7 @@ struct LeftoverTests {
         let protected = try await factory.loadBalancer("second", ours, to: borrowed)
         try await factory.protect(protected, true)
 
-        let preview = try await cloud.warnings(onDeleting: Sample.identity)
+        let preview = Array(try await cloud.warnings(onDeleting: Sample.identity).dropFirst())
         try #require(preview.count == 2, "\(preview)")
         #expect(preview[0].hasSuffix(": load balancer first, load balancer second, target group unused, target group used"), "\(preview)")
         #expect(preview[1].hasSuffix("another cluster's: target group unproven"), "\(preview)")

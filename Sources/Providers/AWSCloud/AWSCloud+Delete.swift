@@ -4,11 +4,14 @@ public import ClusterModel
 import Synchronization
 
 extension AWSCloud {
-    /// Lists the leftover resources that will be deleted with the network, those that will be kept, and those that will block it.
+    /// Lists the resources that will be deleted with the network, those that will be kept, and those that will block it.
     public func warnings(onDeleting cluster: ClusterIdentity) async throws -> [String] {
         try await at(Address(.network, cluster.name), doing: "looking for what was created for the cluster") {
-            let left = try await leftovers(of: cluster).left
+            let (found, left) = try await leftovers(of: cluster)
             var warnings: [String] = []
+            if !found.ownParts.isEmpty {
+                warnings.append("these will be deleted with the network: \(found.ownParts.joined(separator: ", "))")
+            }
             if !left.words.isEmpty {
                 warnings.append(
                     "these were created for the cluster, and will be deleted with its network: \(left.words.joined(separator: ", "))")
@@ -94,5 +97,17 @@ extension AWSCloud {
             }
             try await NetworkRemoval(cloud: self, cluster: cluster, found: inventory).all()
         }
+    }
+}
+
+extension AWSInventory {
+    /// Describes the parts of the network that Slipway has created, and that a user might miss or pay for.
+    fileprivate var ownParts: [String] {
+        let counts = [
+            ("API load balancer", loadBalancers.values.count { $0.loadBalancer != nil }), ("NAT gateway", natGateways.count),
+            ("Elastic IP", addresses.count), ("subnet", ownSubnets.count), ("security group", groups.count), ("IAM role", profiles.count),
+        ]
+        let counted = counts.filter { $0.1 > 0 }.map { TerminalText.counted($0.1, $0.0) }
+        return counted + (apiRecord.map { ["the DNS record \($0.name)"] } ?? [])
     }
 }

@@ -58,8 +58,7 @@ extension AWSCloud {
             ]
             let needs = vCPUs.needed.merging(ofNetwork) { $1 }
             let uses = vCPUs.used.merging([
-                // Addresses that load balancers and other services manage are listed too, but don't count toward the quota.
-                .addresses: try await addresses.value.count { !isOwn($0.tags) && $0.serviceManaged == nil },
+                .addresses: try await addresses.value.count { !isOwn($0.tags) && $0.usesQuota },
                 .networks: try await vpcs.value.count - ownVPCs.count,
                 .loadBalancers: try await loadBalancers.value.filter { $0.type == "network" && !ownVPCs.contains($0.vpcId ?? "") }.count,
             ]) { $1 }
@@ -190,4 +189,9 @@ extension AWSCloud {
         }
         return processors
     }
+}
+
+extension EC2.Address {
+    /// Addresses that load balancers and other services manage don't count, and neither do those of the account's own pools.
+    fileprivate var usesQuota: Bool { serviceManaged == nil && publicIpv4Pool?.hasPrefix("ipv4pool-") != true }
 }

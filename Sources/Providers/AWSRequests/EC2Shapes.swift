@@ -7,7 +7,7 @@ public import AWSAPI
 public import struct Foundation.Date
 
 extension EC2 {
-    /// A part of answers. 9 of its 16 members.
+    /// A part of answers. 10 of its 16 members.
     public struct Address: AWSDecodableShape {
         public let allocationId: String?
         public let associationId: String?
@@ -15,6 +15,7 @@ extension EC2 {
         public let networkInterfaceId: String?
         public let privateIpAddress: String?
         public let publicIp: String?
+        public let publicIpv4Pool: String?
         public let serviceManaged: String?
         public let subnetId: String?
         public let tags: [Tag]
@@ -26,6 +27,7 @@ extension EC2 {
             networkInterfaceId = node.read("networkInterfaceId")
             privateIpAddress = node.read("privateIpAddress")
             publicIp = node.read("publicIp")
+            publicIpv4Pool = node.read("publicIpv4Pool")
             serviceManaged = node.read("serviceManaged")
             subnetId = node.read("subnetId")
             tags = node.list("tagSet", item: "item")

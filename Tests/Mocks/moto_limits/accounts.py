@@ -107,11 +107,16 @@ def no_load_balancers(call: Call) -> None:
 
 @before("DescribeAddresses")
 def managed_addresses(call: Call) -> dict[str, object] | None:
-    """`managed-addresses`: application load balancers hold so many addresses. They are listed, and don't count toward the quota."""
-    count = int(value(call, "managed-addresses") or 0)
+    """`managed-addresses`: application load balancers hold so many addresses. They are listed, and don't count toward the quota.
+
+    `pool-addresses`: the same, for addresses from a range that the account has brought.
+    """
+    pooled = int(value(call, "pool-addresses") or 0)
+    count = pooled or int(value(call, "managed-addresses") or 0)
     if not count or call.params.get("Filters") or call.params.get("AllocationIds"):
         return None
-    managed = [{"AllocationId": f"eipalloc-{n:017x}", "PublicIp": f"198.51.100.{n + 1}", "ServiceManaged": "alb"} for n in range(count)]
+    origin = {"PublicIpv4Pool": "ipv4pool-ec2-0123456789abcdef0"} if pooled else {"ServiceManaged": "alb"}
+    managed = [{"AllocationId": f"eipalloc-{n:017x}", "PublicIp": f"198.51.100.{n + 1}", **origin} for n in range(count)]
     return {"Addresses": [*call.ec2.addresses, *managed]}
 
 

@@ -27,6 +27,17 @@ import Testing
         #expect(!plan.steps.contains { $0.action.name == .forgetCluster })
     }
 
+    @Test func machineThatWasDeletedEarlierIsNotListed() throws {
+        var model = ModelCluster()
+        try model.converge()
+        var seen = model.observation.cloud
+        var former = try #require(seen.machines.last)
+        (former.name, former.status) = ("demo-nodes-a-0", .terminated)
+        seen.machines.append(former)
+        let plan = try Planner.delete(model.state.identity, state: model.state, observation: seen)
+        #expect(plan.targets(of: .deleteMachine) == ["demo-control-plane-a-1", "demo-nodes-a-1"])
+    }
+
     @Test func machinesKnownToTheStateOnlyAreDeletedToo() throws {
         var model = ModelCluster()
         try model.converge()

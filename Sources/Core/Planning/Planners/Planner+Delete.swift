@@ -29,7 +29,9 @@ extension Planner {
                 Address(.state, "deleting"), .record(.markDeleting), reason: Reason("delete", new: "begun; only delete works from here on"))
         }
         let conditions = observation.hostConditions ?? [:]
-        let names = Set(observation.machines.map(\.name)).union(state.map { Set($0.machines.keys) } ?? [])
+        // AWS lists a machine for an hour after an earlier run has deleted it. Without a state, it may still be shutting down.
+        let existing = observation.machines.filter { $0.status != .terminated || state == nil }
+        let names = Set(existing.map(\.name)).union(state.map { Set($0.machines.keys) } ?? [])
             .union(conditions.filter(\.value.hasData).keys)
         var deleted: [String?] = [marked]
         let records = observation.machines.keyed(by: \.name)
