@@ -27,6 +27,8 @@ struct Shell: Sendable {
     var hosts: (any HostAccess)?
     /// Replaces the simulator's cloud. It gets the command's environment.
     var cloud: (@Sendable (CloudLocation, [String: String]) throws -> any Cloud)?
+    /// Whether a firewall keeps this computer from every API server.
+    var isAPIBlocked = false
     /// The user's replies to prompts. Once they run out, prompts behave as without a terminal.
     var answers: [String] = []
     /// The user's replies to password prompts.
@@ -99,13 +101,13 @@ struct Shell: Sendable {
             answer: { typed.withLock { $0.isEmpty ? nil : $0.removeFirst() } },
             promptSecret: { _ in hidden.withLock { $0.isEmpty ? nil : $0.removeFirst() } }, handlesSignals: false,
             run: clock.context, terminal: { page },
-            infrastructure: { [simulator, hosts, cloud, environment] place, _ in
+            infrastructure: { [simulator, hosts, cloud, environment, isAPIBlocked] place, _ in
+                let nowhere = APIEndpoint(url: "https://127.0.0.1:9", authority: "", certificate: "", key: Secret(""))
                 var infrastructure = Infrastructure(
                     cloud: try cloud?(place, environment) ?? simulator, hosts: hosts ?? simulator, assets: { _, _ in simulator.assets },
-                    connect: { simulator.connect($0) })
+                    connect: { simulator.connect(isAPIBlocked ? nowhere : $0) })
                 infrastructure.cloudToken = CommandEnvironment.current.cloudToken(for: place.provider)
                 // Helm must not connect to a simulated address.
-                let nowhere = APIEndpoint(url: "https://127.0.0.1:9", authority: "", certificate: "", key: Secret(""))
                 infrastructure.helm = HelmProgram(environment: CommandEnvironment.current.environment, server: nowhere)
                 return infrastructure
             }, overrides: { try Simulation.overrides($0, $1) }, digests: Self.digests,

@@ -123,6 +123,8 @@ public struct EtcdFacts: Codable, Sendable, Equatable {
 
 public struct ClusterObservation: Codable, Sendable, Equatable {
     public var api: APIHealth
+    /// Set if `api` is unreachable only from this computer.
+    @Transient public var blockedAPI: BlockedAPI?
     /// The health of each running control plane node's API server, by machine name. Only validation reads it.
     public var controlPlane: [String: APIHealth]
     public var nodes: [NodeObservation]

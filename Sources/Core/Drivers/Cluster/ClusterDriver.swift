@@ -117,11 +117,24 @@ public struct ClusterDriver: Driver {
         }
         guard ready == nil else { return }
         let health = await cluster.health()
+        let doing = "waiting for the API to be ready"
+        let servers = health.status == .unreachable ? await serversBehindEndpoint(state) : []
+        if let blocked = await APIPathCheck(api: api, login: machines).blockedAPI(on: servers, state: state) {
+            throw blocked.error(at: nil, doing: doing, code: .failed)
+        }
         let controlPlaneNode = state.machines.controlPlane.map(\.name).min()
         throw SlipwayError(
-            .failed, doing: "waiting for the API to be ready", cause: health.details.joined(separator: "; "),
+            .failed, doing: doing, cause: health.details.joined(separator: "; "),
             hint: state.log(of: .apiserver, on: controlPlaneNode ?? "MACHINE"),
             log: await machines.unitLog(.apiserver, on: controlPlaneNode, state: state))
+    }
+
+    /// Leaves out the machines that a load balancer doesn't route to, because then the fault isn't this computer's.
+    private func serversBehindEndpoint(_ state: ClusterState) async -> [MachineEntry] {
+        let all = state.machines.controlPlane
+        guard !state.desired.spec.cloud.provider.traits.proxiesAPILocally, let balancers = cloud?.loadBalancerService else { return all }
+        let routed = try? await all.concurrentMap { try await balancers.endpointRoutes(state.identity, to: $0.name) ? $0 : nil }
+        return (routed ?? []).compactMap(\.self)
     }
 
     // MARK: Admission

@@ -110,6 +110,17 @@ package struct ClusterClients: Sendable {
         }
     }
 
+    /// Sends requests to the API without observing the cluster first. If it is unreachable, an observation finds out whose fault that is.
+    func withAPI<Answer: Sendable>(of state: ClusterState, _ requests: (any ClusterAccess) async throws -> Answer) async throws -> Answer {
+        do {
+            return try await requests(try await api.access(state))
+        } catch let error as SlipwayError where error.code == .unreachable {
+            let controlPlane = Observer.Inspection(logins: Set(state.machines.controlPlane.map(\.name)), thorough: [])
+            guard let blocked = try? await observe(state, inspecting: controlPlane).cluster.blockedAPI else { throw error }
+            throw blocked.error(at: Address(.cluster, state.name), doing: error.doing, code: .unreachable)
+        }
+    }
+
     /// Runs `work` and closes the connections, even if it fails.
     package func closing<Result: Sendable>(after work: () async throws -> Result) async throws -> Result {
         do {

@@ -47,8 +47,20 @@ package struct Observer: Sendable {
             let hosts = tasks.start { await allHosts(inCloud, state: located) }
             let cluster = tasks.start { await self.cluster(inCloud, state: located) }
             let seen = Observation(cloud: inCloud, hosts: await hosts.value, cluster: await cluster.value)
-            return filter.hiding(seen.withFloatingAddress(of: state).withEndpoint)
+            var whole = filter.hiding(seen.withFloatingAddress(of: state).withEndpoint)
+            whole.cluster.blockedAPI = await blockedAPI(in: whole, state: located)
+            return whole
         }
+    }
+
+    private func blockedAPI(in seen: Observation, state: ClusterState) async -> BlockedAPI? {
+        guard seen.cluster.api.status == .unreachable, seen.cluster != .unknown, machines == nil, !isInside else { return nil }
+        let connectsDirectly = state.desired.spec.cloud.provider.traits.proxiesAPILocally
+        let serving = state.machines.controlPlane.filter { machine in
+            let services = seen.hosts[machine.name]?.facts?.services
+            return services?[.apiserver] == "active" && (connectsDirectly || services?[.apiAddress] == "active")
+        }
+        return await APIPathCheck(api: api, login: login).blockedAPI(on: serving, state: state)
     }
 
     /// Adds the data that a drain needs: all pods, their disruption budgets, and the volumes that are bound to particular nodes.
@@ -207,12 +219,7 @@ package struct Observer: Sendable {
     /// Checks one API server from here, or on its own machine if that is behind a bastion.
     private func ownAPI(of controlPlaneNode: MachineEntry, state: ClusterState) async -> APIHealth {
         guard state.bastion(to: controlPlaneNode) != nil else { return await api.health(of: controlPlaneNode, state: state) }
-        do {
-            let answer = try await login.attempt(APIReadiness.script, on: controlPlaneNode.name, state: state, timeout: timeout)
-            return APIReadiness.health(from: answer.text, errors: answer.errorText)
-        } catch {
-            return APIHealth(status: .unreachable, details: [SlipwayError(wrapping: error, doing: "asking the API server").cause])
-        }
+        return await APIPathCheck(api: api, login: login).localHealth(of: controlPlaneNode.name, state: state)
     }
 }
 

@@ -9,6 +9,7 @@ struct ClusterSession: Sendable {
     let context: OperationContext
     let session: any StateSession
     let clients: ClusterClients
+    private let notices: ProgressOnChange
     var infrastructure: Infrastructure { clients.infrastructure }
     var secretsCache: SecretsCache { clients.secretsCache }
     var cloud: any Cloud { infrastructure.cloud }
@@ -25,6 +26,7 @@ struct ClusterSession: Sendable {
     private init(_ context: OperationContext, session: any StateSession, place: CloudLocation) throws {
         self.context = context
         self.session = session
+        notices = ProgressOnChange { context.say(Advice(text: $0)) }
         var infrastructure = try context.infrastructure(place).behind(Fence(session, interrupt: context.interrupt))
         let images = LoadedImages(ImageStore(session.cluster, in: context.store)) { await session.state?.desired.spec.images ?? [] }
         infrastructure.assets = { [assets = infrastructure.assets] in SourceWithImages(base: try assets($0, $1), images: images) }
@@ -40,6 +42,8 @@ struct ClusterSession: Sendable {
     func observeWithoutWorkload() async throws -> Observation {
         let state = try await session.known()
         let observation = try await clients.observe(state, .dnsPlacement)
+        // Say this before any plan or refusal, since those can only treat the API as down.
+        if let blocked = observation.cluster.blockedAPI { notices.report("\(blocked.cause); \(blocked.remedy.text)") }
         try await admit(state, seen: observation)
         return observation
     }

@@ -269,6 +269,7 @@ struct RootCauses {
 
     private var controlPlaneFault: Int? {
         guard observation.cluster.api.status != .ready else { return nil }
+        guard observation.cluster.blockedAPI == nil else { return find(.api, cluster) }
         let machines = state.machines.controlPlane.map(\.name)
         func first(_ fault: (String) -> Int?) -> Int? { machines.compactMap(fault).min() }
         let hasLeader = machines.contains { observation.hosts[$0]?.facts?.etcd?.leader != nil }

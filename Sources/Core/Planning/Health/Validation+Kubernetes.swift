@@ -7,7 +7,10 @@ extension Validation.View {
     func api() -> Condition {
         var problems: [Problem] = []
         let health = observation.cluster.api
-        if health.status != .ready {
+        let blocked = observation.cluster.blockedAPI
+        if let blocked {
+            problems.add(Address(.cluster, state.name), blocked.cause, blocked.remedy)
+        } else if health.status != .ready {
             problems.add(Address(.cluster, state.name), describe(health, of: "the API"), apiRemedy)
         }
         for machine in controlPlane {
@@ -17,7 +20,7 @@ extension Validation.View {
                 if health.status == .ready { problems.append(unseen(address, of: machine)) }
                 continue
             }
-            guard own.status != .ready else { continue }
+            guard own.status != .ready, blocked?.servers.contains(machine.name) != true else { continue }
             problems.add(address, describe(own, of: "its own API server"), repair(.apiserver, on: machine.name))
         }
         return Condition(.api, "the API is ready, also on every control plane node", problems)
@@ -36,7 +39,6 @@ extension Validation.View {
         let own = controlPlane.map { (name: $0.name, status: observation.cluster.controlPlane[$0.name]?.status) }
         if let unready = own.first(where: { $0.status == .notReady }) { return repair(.apiserver, on: unready.name) }
         guard observation.cluster.api.status == .unreachable else { return repair(.apiserver, on: first.name) }
-        if observation.cloud.endpointMachines != nil { return "every API server runs, so check that spec.access.api includes your address" }
         let hasAddressFault = own.contains { $0.status == .ready } && state.desired.spec.cloud.provider.traits.sharesAPIAddress
         return repair(hasAddressFault ? .apiAddress : .apiserver, on: first.name)
     }
@@ -47,8 +49,9 @@ extension Validation.View {
     }
 
     private func unreadable(_ name: Condition.Name, _ objects: String) -> Condition {
-        let cause = "the \(objects) cannot be read while the API is not ready"
-        return Condition(name, "", [Problem(Address(.cluster, state.name), cause, "fix the API server first")])
+        let blocked = observation.cluster.blockedAPI
+        let cause = "the \(objects) cannot be read while the API is \(blocked == nil ? "not ready" : "out of reach")"
+        return Condition(name, "", [Problem(Address(.cluster, state.name), cause, blocked?.remedy ?? "fix the API server first")])
     }
 
     func nodes() -> Condition {

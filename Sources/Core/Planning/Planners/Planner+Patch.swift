@@ -89,6 +89,9 @@ private struct Patch {
     /// Returns why machines wouldn't pass the validation after their patch.
     /// - Throws: `.refused` if that is true of a control plane machine, since every validation includes the control plane.
     private func obstacles() throws -> [String: PatchObstacle] {
+        if let blocked = input.observation.cluster.blockedAPI {
+            throw blocked.error(at: Address(.cluster, name), doing: "planning the patch", code: .refused)
+        }
         guard input.observation.cluster.api.status == .ready else {
             throw SlipwayError(
                 .refused, at: Address(.cluster, name), doing: "planning the patch", cause: "the API isn't ready",

@@ -280,7 +280,7 @@ public struct RotateCluster: Sendable {
         _ state: ClusterState, _ secrets: ClusterSecrets, _ question: (any ClusterAccess) async throws -> Answer
     ) async throws -> Answer {
         let clients = ClusterClients(try context.infrastructure(state.place), secrets: secrets.encoded(), run: context.run)
-        return try await clients.closing { try await question(try await clients.api.access(state)) }
+        return try await clients.closing { try await clients.withAPI(of: state, question) }
     }
 }
 

@@ -20,12 +20,11 @@ extension Inspect {
         let clients = ClusterClients(infrastructure, secrets: secrets, run: context.run)
         let (addonRecords, lost, revisions) = try await clients.closing {
             let located = state.refreshed(by: try await infrastructure.cloud.observe(stored: state))
-            let access = try await clients.api.access(located)
-            let addonRecords = AddonRecord.all(in: try await access.get(path: AddonRecord.listPath), cluster: state.identity)
-            return (
-                addonRecords, try await AddonRecord.lostObjects(of: addonRecords, in: access),
-                try await access.metadata(at: HelmRevision.listPath)
-            )
+            return try await clients.withAPI(of: located) { access in
+                let records = AddonRecord.all(in: try await access.get(path: AddonRecord.listPath), cluster: state.identity)
+                let lost = try await AddonRecord.lostObjects(of: records, in: access)
+                return (records, lost, try await access.metadata(at: HelmRevision.listPath))
+            }
         }
         let there = addonRecords.digests
         let wanted = try DesiredContent(desired: state.desired, state: state, secretsVersion: nil).addons

@@ -31,6 +31,9 @@ public struct RehearseLoss: Sendable {
             let machines: Observation = if let known { known } else { try await observe(stored, with: clients) }
             let state = stored.refreshed(by: machines.cloud)
             let seen = try await clients.addingWorkload(to: machines, state: state)
+            if let blocked = seen.cluster.blockedAPI {
+                throw blocked.error(at: Address(.cluster, state.name), doing: Self.doing, code: .unreachable)
+            }
             guard seen.cluster.api.status == .ready, seen.cluster.workload != nil else {
                 throw SlipwayError(
                     .unreachable, at: Address(.cluster, state.name), doing: Self.doing,
