@@ -1,6 +1,6 @@
 /// The default versions of everything that goes with a minor release of Kubernetes.
 ///
-/// Only add a version that has a published digest, and record that for `PublishedDefaultsTests`. Tags and release notes can exist without it.
+/// Only add a version that has a published digest, and record it for `PublishedDefaultsTests`. A Git tag proves nothing.
 ///
 /// - etcd: the newest patch of 3.5 below Kubernetes 1.34, and of 3.6 from there on.
 /// - containerd: the newest release with long-term support, by the table "Kubernetes Support" in its RELEASES.md.

@@ -15,7 +15,7 @@ public enum RequiredTools {
         }
     }
 
-    /// The public certificate authorities, which a minimal Debian lacks. A machine works without them, but can't pull from public registries.
+    /// The public certificate authorities, which a minimal Debian lacks. A machine without them can't pull from public registries.
     public static let authorities = Missing(program: "update-ca-certificates", package: "ca-certificates")
 
     /// Returns a script that exits with 0 if all tools exist, and otherwise prints one line per missing tool.

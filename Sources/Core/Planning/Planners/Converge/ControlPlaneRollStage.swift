@@ -52,7 +52,7 @@ struct ControlPlaneRollStage {
         return try inPlace.plan(change, pool: nil, stopping: services, after: before)
     }
 
-    /// The workers that the plan starts or adds at once. Those of an upgrade, and those that reuse a pod range, come after the control plane.
+    /// The workers that the plan starts or adds at once. Those of an upgrade, and those that reuse a pod range, come later.
     private var earlyWorkers: [String] {
         let usedRanges = Set(fleet.input.state.machines.values.map(\.podCIDR))
         let added = fleet.finishesUpgrade ? [] : fleet.poolChanges.flatMap(\.added).filter { !usedRanges.contains($0.podCIDR) }
