@@ -21,6 +21,16 @@ import Testing
         #expect(try definition(new).removedFields(since: definition(live)) == expected)
     }
 
+    @Test(arguments: [
+        ("[{name: web, ports: [{name: a, containerPort: 81}]}]", true), ("[{name: db, ports: [{name: a, containerPort: 80}]}]", true),
+        ("[{name: web, ports: [{name: b, containerPort: 80}]}]", false),
+        ("[{name: db}, {name: web, ports: [{containerPort: 81}, {name: a, containerPort: 80}]}]", false),
+    ])
+    func listItemsAreComparedByTheirMergeKeys(containers: String, dropsOne: Bool) throws {
+        let old = try object("{spec: {containers: [{name: web, ports: [{name: a, containerPort: 80}]}]}}")
+        #expect(try object("{spec: {containers: \(containers)}}").dropsListItem(of: old) == dropsOne)
+    }
+
     @Test func onlyAStoredVersionIsALoss() throws {
         let (live, new) = (try definition("{}"), try definition("{}", version: "v2"))
         #expect(new.removedFields(since: live.merging(["status": ["storedVersions": ["v1"]]])) == ["version v1"])

@@ -14,6 +14,18 @@ extension JSONValue {
         return old.leaves.filter { $0.value != .null && own[$0.key] == nil }.map(\.key)
     }
 
+    /// Returns whether a list has lost an item, as Kubernetes identifies them. A port with a new number, for example, is another port.
+    package func dropsListItem(of old: JSONValue) -> Bool {
+        if case .object(let members) = old { return members.contains { self[$0.key]?.dropsListItem(of: $0.value) == true } }
+        return old.elements.contains { item in
+            guard let key = Self.itemKeys.first(where: { item[$0] != nil }) else { return false }
+            return elements.first { $0[key] == item[key] }?.dropsListItem(of: item) ?? true
+        }
+    }
+
+    /// The merge keys of Kubernetes' own kinds. `name` is last, because ports and mounts have one too.
+    private static let itemKeys = ["containerPort", "port", "mountPath", "devicePath", "ip", "topologyKey", "name"]
+
     /// Returns the JSON merge patch that turns an earlier version into this one.
     package func mergePatch(since old: JSONValue) -> JSONValue {
         guard case .object(let new) = self, case .object(let before) = old else { return self }
