@@ -30,6 +30,10 @@ public struct RehearseCluster: Sendable {
         if let stored {
             let clients = ClusterClients(try context.infrastructure(stored.place), secrets: secrets, run: context.run)
             observation = try await clients.closing { try await clients.observe(stored) }
+            // The plan would have steps for everything that couldn't be seen.
+            if let blocked = observation.cluster.blockedAPI, !deleting {
+                throw blocked.error(at: Address(.cluster, name), doing: "rehearsing", code: .unreachable)
+            }
         }
         let plan: Plan
         if deleting {

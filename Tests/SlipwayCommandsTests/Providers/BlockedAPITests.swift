@@ -42,6 +42,11 @@ import Testing
         #expect(code == usualCode, "\(output)")
     }
 
+    @Test(arguments: [[], ["--lose", "any"]]) func rehearsalIsRefused(options: [String]) async throws {
+        let (code, output) = try await text(of: { _ in ["rehearse", "demo"] + options }, on: Self.clusters[0], isBlocked: true)
+        #expect(code == 69 && output.contains(Self.diagnosis), "\(output)")
+    }
+
     @Test(arguments: clusters) func deadMachineIsNotBlamed(_ cluster: MatrixCluster) async throws {
         try await cluster.withCopy { original in
             var shell = original

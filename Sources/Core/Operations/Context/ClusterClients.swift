@@ -115,10 +115,15 @@ package struct ClusterClients: Sendable {
         do {
             return try await requests(try await api.access(state))
         } catch let error as SlipwayError where error.code == .unreachable {
-            let controlPlane = Observer.Inspection(logins: Set(state.machines.controlPlane.map(\.name)), thorough: [])
-            guard let blocked = try? await observe(state, inspecting: controlPlane).cluster.blockedAPI else { throw error }
+            guard let blocked = await blockedAPI(of: state) else { throw error }
             throw blocked.error(at: Address(.cluster, state.name), doing: error.doing, code: .unreachable)
         }
+    }
+
+    /// Observes just enough to tell whether only this computer can't reach the API.
+    func blockedAPI(of state: ClusterState) async -> BlockedAPI? {
+        let controlPlane = Observer.Inspection(logins: Set(state.machines.controlPlane.map(\.name)), thorough: [])
+        return try? await observe(state, inspecting: controlPlane).cluster.blockedAPI
     }
 
     /// Runs `work` and closes the connections, even if it fails.

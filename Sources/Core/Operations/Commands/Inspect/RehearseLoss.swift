@@ -72,7 +72,10 @@ public struct RehearseLoss: Sendable {
     /// Logs in only to the control plane, because a worker's node says all that matters.
     private func observe(_ state: ClusterState, with clients: ClusterClients) async throws -> Observation {
         var seen = try await clients.observe(state, only: Set(state.machines.controlPlane.map(\.design.name)))
-        guard seen.cluster.api.status == .ready else { return seen }
+        guard seen.cluster.api.status == .ready else {
+            if seen.cluster.api.status == .unreachable { seen.cluster.blockedAPI = await clients.blockedAPI(of: state) }
+            return seen
+        }
         seen.cloud = try await clients.infrastructure.cloud.observe(state.identity)
         seen.cluster.nodes = try await clients.api.access(state.refreshed(by: seen.cloud)).nodes()
         return seen
