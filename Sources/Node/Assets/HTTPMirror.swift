@@ -228,7 +228,8 @@ public final class HTTPMirror: ClosableAssetSource {
     }
 
     private static let hint: Advice =
-        "check the network and the URL, or use --assets with a mirror from a connected host: \(slipway: "get assets --mirror FOLDER")"
+        "check the network and the URL, or set SLIPWAY_ASSETS to a mirror from a connected host: "
+        + "\(slipway: "get assets --kubernetes-version VERSION --mirror FOLDER")"
 
     /// Returns a hint for a failed request. For a missing file, it names what the source has instead.
     private func hint(_ wanted: ReleaseFile, _ failure: RequestFailure) async -> Advice {

@@ -66,6 +66,10 @@ struct GetAssets: AsyncParsableCommand {
         let commandEnvironment = CommandEnvironment.current
         let console = commandEnvironment.console
         let spec = file.isEmpty ? nil : try await SpecFile.read(file, console: console).spec
+        if let spec, spec.kubernetesVersion == nil, kubernetesVersion == nil {
+            console.say(
+                "the spec has no kubernetesVersion, so this is the newest release; for an existing cluster, add --kubernetes-version")
+        }
         let board = output == .table ? DownloadDisplay(console, page: commandEnvironment.terminal) : nil
         let lines = DownloadLog { console.quote($0) }
         let source = try AssetSources.resolve(

@@ -194,7 +194,7 @@ extension MachineDriver {
                 throw SlipwayError(
                     .failed, at: Address(.host, machine), doing: "fetching \(origin.url)",
                     cause: result.errorSummary,
-                    hint: "run the same command again, or use another source with --assets", retry: .transient)
+                    hint: "run the same command again, or set SLIPWAY_ASSETS to another source", retry: .transient)
             }
         }
         return others
