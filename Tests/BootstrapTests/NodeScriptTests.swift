@@ -24,7 +24,7 @@ import Testing
     @Test(arguments: [(499, true, 0, false), (500, true, 0, true), (499, false, 0, true), (100, true, 400, true)])
     func stagingNextReleaseNeedsDiskSpace(free: Int, isWhole: Bool, staged: Int, passes: Bool) async throws {
         defer { folder.remove() }
-        let stubs = "df() { printf 'head\\ndisk 1 1 \(free) 1 /\\n'; }\ndu() { echo \(staged) total; }\ntest() { \(isWhole); }\n"
+        let stubs = "df() { printf 'head\\ndisk 1 1 \(free * 1024) 1 /\\n'; }\ndu() { echo \(staged) total; }\ntest() { \(isWhole); }\n"
         let result = try await Shell.run(stubs + NodeBinaries.diskCheckScript.text)
         #expect((result.status == 0) == passes)
     }

@@ -345,13 +345,14 @@ import Testing
 
     @Test func apiTimeoutErrorIncludesServerLog() async throws {
         let scenario = Scenario([])
+        scenario.hosts.on("readyz", status: 7, says: "\n000\n")
         scenario.hosts.on("journalctl", says: "bind: address already in use\n")
         let driver = try scenario.driver { $0.health = { APIHealth(status: .unreachable, details: ["connection refused", "more"]) } }
         let error = try await expectError(.failed) {
             _ = try await driver.perform(Sample.step(.cluster, "demo", .cluster(.waitForAPI)), in: scenario.harness.context)
         }
         #expect(error.cause == "connection refused; more" && error.log == ["bind: address already in use"])
-        #expect(scenario.hosts.calls.map(\.machine) == [Sample.controlPlaneNode])
+        #expect(scenario.hosts.calls.map(\.machine) == [Sample.controlPlaneNode, Sample.controlPlaneNode])
     }
 
     @Test func manifestsAreAppliedWithTheRecordLast() async throws {
