@@ -257,7 +257,8 @@ import Testing
             let failure = try #require(events.firstIndex { $0.kind == .stepFailed && $0.action == step })
             let lastOther = try #require(events[..<failure].last { $0.kind == .stepDone })
             #expect(events[failure].message.contains("after the rest of the cluster"))
-            #expect(events[failure].time.timeIntervalSince(lastOther.time) < 35)
+            // Every task that sleeps advances this clock, so the bound is the shortest timeout that these steps have of their own.
+            #expect(events[failure].time.timeIntervalSince(lastOther.time) < 120)
         }
     }
 
