@@ -99,7 +99,7 @@ import Testing
         let url = URL(filePath: #filePath).deletingLastPathComponent().appending(path: "../../docs/reference/cis-benchmark.md")
         var text = try String(contentsOf: url, encoding: .utf8)
         let start = try #require(text.range(of: "| Check | Requirement | Slipway |\n"), "the table is missing")
-        let end = text.range(of: "\n\n", range: start.lowerBound..<text.endIndex)?.lowerBound ?? text.endIndex
+        let end = text.range(of: "\n\n", range: start.lowerBound..<text.endIndex)?.lowerBound ?? text.index(before: text.endIndex)
         if ProcessInfo.processInfo.environment["SLIPWAY_REFRESH_GOLDEN"] == "1" {
             text.replaceSubrange(start.lowerBound..<end, with: Benchmark.markdown.dropLast())
             try Data(text.utf8).write(to: url)
