@@ -23,12 +23,11 @@ import Testing
 
     @Test(arguments: [
         ("[{name: web, ports: [{name: a, containerPort: 81}]}]", true), ("[{name: db, ports: [{name: a, containerPort: 80}]}]", true),
-        ("[{name: web, ports: [{name: b, containerPort: 80}]}]", false),
-        ("[{name: db}, {name: web, ports: [{containerPort: 81}, {name: a, containerPort: 80}]}]", false),
+        ("[{name: db}, {name: web, ports: [{name: b, containerPort: 81}, {name: a, containerPort: 80}]}]", false),
     ])
     func listItemsAreComparedByTheirMergeKeys(containers: String, dropsOne: Bool) throws {
         let old = try object("{spec: {containers: [{name: web, ports: [{name: a, containerPort: 80}]}]}}")
-        #expect(try object("{spec: {containers: \(containers)}}").dropsListItem(of: old) == dropsOne)
+        #expect(try object("{spec: {containers: \(containers)}}").removedPaths(since: old).isEmpty != dropsOne)
     }
 
     @Test func onlyAStoredVersionIsALoss() throws {

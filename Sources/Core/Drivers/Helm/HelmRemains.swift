@@ -30,7 +30,7 @@ struct HelmRemains {
                 patches.append((old, ["spec": .object(lost)]))
             } else if isInstall, reference.holdsData || reference.isCustom || base.takenOver.contains(reference.identity) {
                 if !old.isDefinition, kept != old { patches.append((old, target.mergePatch(since: old))) }
-            } else if isInstall, !kept.removedPaths(since: old).isEmpty || kept.dropsListItem(of: old) {
+            } else if isInstall, !kept.removedPaths(since: old).isEmpty {
                 outdated.append(old)
             }
         }

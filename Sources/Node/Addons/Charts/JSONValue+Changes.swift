@@ -8,18 +8,22 @@ extension JSONValue {
         return Set(left.keys).union(right.keys).filter { left[$0] != right[$0] }
     }
 
-    /// Returns the paths of the scalars that only the earlier version has.
+    /// Returns the paths of what only the earlier version has, and what would therefore stay if this one were merged into it.
     package func removedPaths(since old: JSONValue) -> [String] {
         let own = leaves
-        return old.leaves.filter { $0.value != .null && own[$0.key] == nil }.map(\.key)
+        let scalars = old.leaves.filter { $0.value != .null && own[$0.key] == nil }.map(\.key)
+        return scalars.isEmpty ? removedListItems(since: old, at: "") : scalars
     }
 
-    /// Returns whether a list has lost an item, as Kubernetes identifies them. A port with a new number, for example, is another port.
-    package func dropsListItem(of old: JSONValue) -> Bool {
-        if case .object(let members) = old { return members.contains { self[$0.key]?.dropsListItem(of: $0.value) == true } }
-        return old.elements.contains { item in
-            guard let key = Self.itemKeys.first(where: { item[$0] != nil }) else { return false }
-            return elements.first { $0[key] == item[key] }?.dropsListItem(of: item) ?? true
+    /// Identifies items as Kubernetes does. A port with a new number, for example, is another port.
+    private func removedListItems(since old: JSONValue, at path: String) -> [String] {
+        if case .object(let members) = old {
+            return members.flatMap { self[$0.key]?.removedListItems(since: $0.value, at: "\(path).\($0.key)") ?? [] }
+        }
+        return old.elements.enumerated().flatMap { index, item -> [String] in
+            guard let key = Self.itemKeys.first(where: { item[$0] != nil }) else { return [] }
+            let place = "\(path)[\(index)]"
+            return elements.first { $0[key] == item[key] }?.removedListItems(since: item, at: place) ?? [place]
         }
     }
 
