@@ -2,7 +2,7 @@
 public struct BlockedAPI: Sendable {
     /// The control plane machines whose API servers are ready, as seen on the machines themselves.
     public let servers: [String]
-    public let cause: String
+    public var cause: String
     public let remedy: Advice
 
     /// - Parameter attempt: the result of this computer's request.

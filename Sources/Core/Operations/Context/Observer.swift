@@ -47,9 +47,9 @@ package struct Observer: Sendable {
             let hosts = tasks.start { await allHosts(inCloud, state: located) }
             let cluster = tasks.start { await self.cluster(inCloud, state: located) }
             let seen = Observation(cloud: inCloud, hosts: await hosts.value, cluster: await cluster.value)
-            var whole = filter.hiding(seen.withFloatingAddress(of: state).withEndpoint)
+            var whole = seen.withFloatingAddress(of: state).withEndpoint
             whole.cluster.blockedAPI = await blockedAPI(in: whole, state: located)
-            return whole
+            return filter.hiding(whole)
         }
     }
 

@@ -11,6 +11,7 @@ extension SecretFilter {
         seen.cluster.controlPlane = seen.cluster.controlPlane.mapValues { hiding($0) }
         seen.cluster.names = seen.cluster.names.map { hiding($0) }
         seen.cluster.helmFailure = seen.cluster.helmFailure.map { hiding($0) }
+        if let blocked = seen.cluster.blockedAPI { seen.cluster.blockedAPI?.cause = hiding(blocked.cause) }
         for (index, pod) in (original.cluster.workload?.pods ?? []).enumerated() {
             if let waiting = pod.waiting { seen.cluster.workload?.pods[index].waiting = hiding(waiting) }
         }
