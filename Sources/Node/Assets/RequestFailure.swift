@@ -1,6 +1,7 @@
 import AsyncHTTPClient
 import ClusterModel
 import HostFiles
+import NIOCore
 import NIOPosix
 
 /// The cause of a failed request, without the context of the operation.
@@ -40,6 +41,8 @@ struct RequestFailure: Error {
         case let error as HTTPClientError: return RequestFailure(url, error.shortDescription, .transient)
         case let error as NIOConnectionError where error.connectionErrors.isEmpty:
             return RequestFailure(url, "the name \(error.host) cannot be resolved", .transient)
+        case let error as NIOConnectionError: return try of(error.connectionErrors[0].error, url: url)
+        case let error as IOError: return RequestFailure(url, SystemErrorText.text(errno: error.errnoCode), .transient)
         default:
             return tlsProblem(in: "\(error)").map { RequestFailure(url, $0, .permanent) } ?? RequestFailure(url, "\(error)", .transient)
         }

@@ -25,7 +25,7 @@ public enum ReleaseChoice: Sendable, Equatable {
             if let version = try await RunContext.waiting({ try await source.newestVersion(ofMinor: minor) }) { return version }
             throw SlipwayError(
                 .unreachable, doing: "choosing the Kubernetes release", cause: "\(source.name) has no release 1.\(minor)",
-                hint: "choose another release, or another source with --assets")
+                hint: "choose another release, or another assets.source")
         }
     }
 

@@ -110,7 +110,7 @@ public struct UpgradeCluster: Sendable {
                     throw SlipwayError(
                         .refused, at: Address(.cluster, name), doing: "planning the upgrade",
                         cause: "\(passage), which \(source.name) does not have",
-                        hint: "add that release to the mirror, or name another source with --assets")
+                        hint: "add that release to the mirror, or name another assets.source")
                 }
                 path.append(step)
             }
