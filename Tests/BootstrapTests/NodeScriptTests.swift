@@ -105,6 +105,32 @@ import Testing
                 + script("slipway-kubelet-prepare"))
     }
 
+    /// The namespace has an uplink that counts what leaves, and a rule like kube-proxy's for one Service.
+    @Test(.enabled(if: geteuid() == 0, "creating network namespaces needs root")) func unknownServiceAddressStaysInside() async throws {
+        defer { folder.remove() }
+        try folder.write("one", to: "kubelet-client-initial.pem")
+        try folder.write(try script("slipway-kubelet-prepare"), to: "prepare")
+        for name in Self.kernelSettings.keys { try folder.write("0\n", to: "sys/\(name)") }
+        let text = """
+            export PATH=$PATH:/usr/sbin KUBELET_PKI=. POD_RESOLV_CONF=run/resolv.conf KERNEL_SETTINGS=sys SYSTEM_ROOT=.
+            ip link set lo up; ip link add up0 type veth peer name up1; ip link set up0 up; ip link set up1 up
+            ip address add 192.0.2.1/24 dev up0; ip route add default via 192.0.2.2; ip address add 10.96.0.10/32 dev lo
+            iptables -t nat -A OUTPUT -d 10.96.0.1 -j DNAT --to-destination 10.244.1.5
+            iptables -t mangle -A POSTROUTING -o up0 -p udp
+            send() {
+                iptables -t mangle -Z
+                if bash -c "echo >/dev/udp/$1/53" 2>/dev/null; then result=sent; else result=refused; fi
+                echo "$1 $result $(iptables-save -c -t mangle | sed -n 's/^.\\([0-9]*\\):.*-o up0.*/\\1/p')"
+            }
+            send 10.96.0.7
+            for round in 1 2; do SERVICE_RANGE=10.96.0.0/16 sh prepare; done
+            for address in 10.96.0.7 10.96.0.1 10.96.0.10; do send $address; done
+            iptables-save | grep -c 'FORWARD -d 10.96.0.0/16 -j SLIPWAY-SERVICES'
+            """
+        let result = try await Shell.run("cd \(folder.path)\nunshare --net sh -euc \(text.shellWord)")
+        #expect(result.output == "10.96.0.7 sent 1\n10.96.0.7 refused 0\n10.96.0.1 sent 1\n10.96.0.10 sent 0\n1\n", "\(result)")
+    }
+
     /// The values that kubelet requires when `protectKernelDefaults` is on.
     private static let kernelSettings = [
         "kernel/keys/root_maxbytes": "25000000\n", "kernel/keys/root_maxkeys": "1000000\n", "kernel/panic": "10\n",

@@ -2,6 +2,7 @@
 # What kubelet wants to find before it starts. Environment: KUBELET_PKI, POD_RESOLV_CONF, KERNEL_SETTINGS; where pods reach the
 # outside also EGRESS_FROM, the range of this machine's pods, and EGRESS_WITHIN, that of all pods. OWN_KERNEL is not empty on a machine that
 # shares its kernel with nobody; its workers note in RESERVED what kubelet is to leave out, by MEMORY (proc(5)), unless GATE_KNOWN exists.
+# SERVICE_RANGE is set where kube-proxy runs.
 set -eu
 # Kubelet rotates its certificate by moving this link and refuses to when it is a file. A certificate that was delivered
 # later than the one in use takes over: it was issued because that one no longer serves.
@@ -29,6 +30,15 @@ if [ -n "$rule" ]; then iptables -w -t nat -C $rule 2>/dev/null || iptables -w -
 old=$(cat "$egress" 2>/dev/null || true)
 if [ -n "$old" ] && [ "$old" != "$rule" ]; then iptables -w -t nat -D $old || true; fi
 echo "$rule" >"$egress"
+# A packet that still has a Service's address here is one that kube-proxy has no rule for. It would go to whoever has that address outside.
+# A DNS cache on the machine may listen at such an address.
+if [ -n "${SERVICE_RANGE:-}" ]; then
+    iptables -w -N SLIPWAY-SERVICES 2>/dev/null || true
+    for rule in "SLIPWAY-SERVICES ! -o lo -j REJECT" "OUTPUT -d $SERVICE_RANGE -j SLIPWAY-SERVICES" \
+        "FORWARD -d $SERVICE_RANGE -j SLIPWAY-SERVICES"; do
+        iptables -w -C $rule 2>/dev/null || iptables -w -I $rule
+    done
+fi
 # Kubelet insists on these and sets none itself. A machine that shares its kernel has files of its own in these places.
 while read -r name value; do
     [ "$(cat "$KERNEL_SETTINGS/$name")" = "$value" ] || echo "$value" >"$KERNEL_SETTINGS/$name"

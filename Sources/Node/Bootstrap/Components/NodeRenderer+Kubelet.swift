@@ -58,6 +58,7 @@ extension NodeRenderer {
             ("SERVICE_IP", input.network.apiServiceAddress.description), ("GATE_SECONDS", "60"),
             ("GATE_PASSED", passed), ("GATE_KNOWN", NodePaths.gateKnown),
         ]
+        if input.network.runsKubeProxy { values.append(("SERVICE_RANGE", "\(input.network.serviceCIDR)")) }
         if input.network.egress == true {
             values += [("EGRESS_FROM", "\(input.podCIDR)"), ("EGRESS_WITHIN", "\(input.network.podCIDR)")]
         }
