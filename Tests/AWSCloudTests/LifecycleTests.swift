@@ -107,9 +107,28 @@ struct LifecycleTests {
         _ = try await owner.send(IAM.PutRolePolicyRequest(policyDocument: old, policyName: "slipway-load-balancer", roleName: role))
         _ = try await owner.send(IAM.TagInstanceProfileRequest(instanceProfileName: role, tags: AWSTags.iam([AWSTags.policies: "0"])))
         #expect(try await cloud.observe(Sample.identity).network?.parts?[AWSNetworkPart.outdatedPolicies] != nil)
-        _ = try await cloud.ensureNetwork(Sample.network(spec))
+        func allowsBoth() async throws -> Bool {
+            let text = try await owner.send(IAM.GetRolePolicyRequest(policyName: "slipway-load-balancer", roleName: role)).policyDocument
+            return text?.ranges(of: #""Action":"ec2:DescribeVpcs""#).count == 1 && text?.contains("CreateLoadBalancer") == true
+        }
+        for _ in 1...2 {
+            _ = try await cloud.ensureNetwork(Sample.network(spec))
+            #expect(try await allowsBoth())
+            #expect(try await cloud.observe(Sample.identity).network?.parts?[AWSNetworkPart.outdatedPolicies] != nil)
+        }
+        var replacing = Sample.network(spec)
+        replacing.replacesPolicies = true
+        _ = try await cloud.ensureNetwork(replacing)
         let rewritten = try await owner.send(IAM.GetRolePolicyRequest(policyName: "slipway-load-balancer", roleName: role))
         #expect(rewritten.policyDocument == policy.policyDocument)
+        #expect(try await isComplete())
+
+        // The operator's policy of an earlier release doesn't allow reading a role's.
+        _ = try await owner.send(IAM.TagInstanceProfileRequest(instanceProfileName: role, tags: AWSTags.iam([AWSTags.policies: "0"])))
+        let said = Shared("")
+        let limited = try account.cloud(lacking: "GetRolePolicy") { line in said.value.withLock { $0 += line } }
+        _ = try await limited.ensureNetwork(Sample.network(spec))
+        #expect(said.value.withLock { $0 }.contains("iam:GetRolePolicy"))
         #expect(try await isComplete())
 
         spec.addons = []

@@ -56,6 +56,9 @@ struct NeighborTests {
         _ = try await cloud.ensureNetwork(Sample.network(spec))
         let written: String? = atRemoval.value.withLock { $0 }
         #expect(written?.contains("CreateAction") == true, "policies are written before any is removed")
+        var replacing = Sample.network(spec)
+        replacing.replacesPolicies = true
+        _ = try await cloud.ensureNetwork(replacing)
         let found = try await allowed(to: .controlPlane, in: account)
         #expect(found.allSatisfy { $0.hasPrefix("own ") } && found.contains("own ModifyListener"), "\(found)")
         #expect(try await account.controller(of: "demo").first == "change its own target group: allowed")

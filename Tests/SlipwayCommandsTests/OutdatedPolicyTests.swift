@@ -1,4 +1,5 @@
 import ClusterModel
+import Foundation
 import SimulatedCloud
 import Testing
 
@@ -25,6 +26,21 @@ import Testing
             #expect(await shell.run(Shell.arguments("update --yes")).code == 1)
             let parts = shell.simulator.with { $0.networks.values.first?.parts }
             #expect(parts?.isEmpty == false && parts?[AWSNetworkPart.outdatedPolicies] == nil)
+        }
+    }
+
+    @Test func oldPermissionsStayUntilTheAddonsAreUpdated() async throws {
+        try await MatrixCluster(provider: .aws, controlPlaneCount: 1).withCopy { shell in
+            shell.simulator.network(try shell.uid) { $0.parts?[AWSNetworkPart.outdatedPolicies] = "present" }
+            try await shell.require("set", "addons=[{name: dns}]")
+            let plan = try JSONDecoder().decode(JSONValue.self, from: Data(await shell.run(Shell.arguments("update -o json")).output.utf8))
+            func after(_ action: Action.Name) -> String {
+                let step = plan["steps"]?.elements.first { $0["id"]?.text?.contains(action.rawValue) == true }
+                return (step?["after"]?.elements ?? []).compactMap(\.text).joined(separator: " ")
+            }
+            #expect(after(.applyAddon).contains("ensure-network") && after(.replacePolicies).contains("apply-addon"), "\(plan)")
+            try await shell.require("update --yes")
+            #expect(await shell.run(Shell.arguments("update --detailed-exit-code")).code == 0)
         }
     }
 }

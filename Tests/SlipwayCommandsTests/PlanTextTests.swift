@@ -261,7 +261,7 @@ import Testing
             .cluster(.uninstallRelease(revision: 1)),
             .cluster(.admitNode(design: DesiredNode(podCIDR: machine.podCIDR, labels: [:], taints: []))), .cluster(.deleteNode),
             .cloud(.publishIssuer(url: "https://a.example.com")), .record(.useIssuer(url: "https://a.example.com")),
-            .cloud(.withdrawIssuers(providers: ["https://a.example.com"], stores: ["s3://tokens"])),
+            .cloud(.withdrawIssuers(providers: ["https://a.example.com"], stores: ["s3://tokens"])), .cloud(.replacePolicies),
             .record(.ensureSecrets), .record(.markEtcd(mark: .initialised(token: "t"))), .record(.markDeleting), .record(.forgetCluster),
             .cloud(.stopMachine), .cluster(.taintNode), .cluster(.cordonNode),
             .cluster(.drainNode(options: DrainOptions())), .cluster(.uncordonNode), .cluster(.validateNode),

@@ -122,27 +122,7 @@ struct NetworkBuilder: Sendable {
         try await changeBoundaries()
         try await changeOwnPolicies()
         try await updateNodePermissions()
-        let hadNodePermissions = (found.profiles[.controlPlane]?.nodePermissions.items ?? []) == desired.nodePermissions
-        guard found.permitted != desired.permitted || found.hasOutdatedPolicies || !hadNodePermissions else { return }
-        let name = names.profile(.controlPlane)
-        let wanted = Set(desired.permitted.map(RolePermissions.name))
-        let obsolete = found.permitted.filter { !wanted.contains(RolePermissions.name($0)) }
-        // Additions come first, so that a controller never lacks a permission, unless IAM's limit leaves no room for both.
-        let size = try RolePermissions.size(
-            of: obsolete + desired.permitted + desired.nodePermissions, cluster: request.cluster, region: aws.region)
-        let hasRoom = size <= RolePermissions.sizeLimit
-        if !hasRoom { try await cloud.revoke(obsolete, from: name) }
-        // Rewrite the existing policies first. Older releases wrote longer ones.
-        try await grant(
-            desired.permitted.filter(found.permitted.contains) + desired.permitted.filter { !found.permitted.contains($0) }, to: name)
-        if hasRoom { try await cloud.revoke(obsolete, from: name) }
-        // Write the tags last, because they mark the change as complete.
-        let marks = [
-            AWSTags.permissions: desired.permitted.joined(separator: " "),
-            AWSTags.policies: try RolePermissions.fingerprint(
-                of: desired.permitted + desired.nodePermissions, cluster: request.cluster, region: aws.region),
-        ]
-        _ = try await aws.send(IAM.TagInstanceProfileRequest(instanceProfileName: name, tags: AWSTags.iam(marks)))
+        try await updateControlPlanePermissions()
     }
 
     private func roles() async throws {

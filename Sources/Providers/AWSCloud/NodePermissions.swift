@@ -12,17 +12,8 @@ extension NetworkBuilder {
             guard recorded != TrackedList(wanted) || found.hasOutdatedPolicies && !wanted.isEmpty else { continue }
             try await write(recorded.transitioning(to: wanted), as: AWSTags.nodePermissions, on: name)
             try await cloud.revoke(recorded.items.filter { !wanted.contains($0) }, from: name)
-            try await grant(wanted, to: name)
+            for permission in wanted { try await write(try document(for: permission), for: permission, to: name) }
             try await write(TrackedList(wanted), as: AWSTags.nodePermissions, on: name)
-        }
-    }
-
-    /// Adds Slipway's inline policy for each permission to a role.
-    func grant(_ permissions: [String], to role: String) async throws {
-        for permission in permissions {
-            let document = try RolePermissions.document(for: permission, cluster: request.cluster, region: aws.region)
-            _ = try await aws.send(
-                IAM.PutRolePolicyRequest(policyDocument: document, policyName: RolePermissions.name(permission), roleName: role))
         }
     }
 }

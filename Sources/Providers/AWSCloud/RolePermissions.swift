@@ -22,7 +22,21 @@ enum RolePermissions {
                 try keeperStatements(permission, cluster: cluster, arn: arn)
                 ?? statements(permission, cluster: cluster, region: region, arn: arn)
         }
-        let policy: JSONValue = ["Version": "2012-10-17", "Statement": .array(allowed)]
+        return try document(allowed)
+    }
+
+    /// Returns a policy with the statements of both, or nil if `other` has none of its own.
+    static func extending(_ policy: String, with other: String) throws -> String? {
+        func statements(_ text: String) throws -> [JSONValue] {
+            try JSONDecoder().decode(JSONValue.self, from: Data(text.utf8))["Statement"]?.elements ?? []
+        }
+        let own = try statements(policy)
+        let more = try statements(other).filter { $0["Effect"] == "Allow" && !own.contains($0) }
+        return more.isEmpty ? nil : try document(own + more)
+    }
+
+    private static func document(_ statements: [JSONValue]) throws -> String {
+        let policy: JSONValue = ["Version": "2012-10-17", "Statement": .array(statements)]
         let encoder = JSONEncoder()
         encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]
         return String(decoding: try encoder.encode(policy), as: UTF8.self)

@@ -51,7 +51,9 @@ extension Simulator: CloudWithDefaults, LoadBalancerService, FloatingAddressServ
         return try await change(.ensureNetwork, "ensureNetwork \(request.cluster.name)") { contents in
             if var known = contents.networks[request.cluster.uid] {
                 known.isUp = true
+                let outdated = known.parts?[AWSNetworkPart.outdatedPolicies]
                 known.parts = parts ?? known.parts
+                known.parts?[AWSNetworkPart.outdatedPolicies] = request.replacesPolicies == true ? nil : outdated
                 contents.networks[request.cluster.uid] = known
                 return known.record
             }

@@ -48,7 +48,9 @@ struct ModelCluster {
         case .cloud(.publishIssuer):
             if let issuer = TokenIssuer(desired.spec, uid: state.uid) { state.apply(.issuers(state.issuerRecord.publishing(issuer))) }
         case .record(.useIssuer(let url)): state.apply(.issuers(state.issuerRecord.signing(as: url)))
-        case .cloud(.withdrawIssuers), .machine(.stageBinaries), .machine(.upgradePackages), .machine(.rebootMachine): break
+        case .cloud(.withdrawIssuers), .cloud(.replacePolicies), .machine(.stageBinaries), .machine(.upgradePackages),
+            .machine(.rebootMachine):
+            break
         case .record(.ensureSecrets): hasSecrets = true
         case .cloud(.ensureNetwork(let cidr, _, _)):
             let record =

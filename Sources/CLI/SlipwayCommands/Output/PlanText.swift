@@ -168,7 +168,7 @@ enum PlanVerb: String, CaseIterable {
             .stopServices, .upgradePackages, .rebootMachine,
             .waitForAPI, .applyManifests,
             .markEtcd, .markDeleting, .stopMachine, .resizeMachine, .handOverEtcd, .restoreEtcd, .taintNode, .cordonNode, .drainNode,
-            .uncordonNode, .publishIssuer, .useIssuer, .spreadDNS, .disownRelease,
+            .uncordonNode, .replacePolicies, .publishIssuer, .useIssuer, .spreadDNS, .disownRelease,
             .validateNode:
             self = .change
         }
@@ -192,7 +192,8 @@ enum PlanSection: CaseIterable {
         case .record(.ensureSecrets): self = .access
         case .record(.markEtcd): self = .controlPlane
         case .record: self = .state
-        case .cloud(.ensureNetwork), .cloud(.setRoute), .cloud(.deleteRoute), .cloud(.deleteNetwork): self = .network
+        case .cloud(.ensureNetwork), .cloud(.replacePolicies), .cloud(.setRoute), .cloud(.deleteRoute), .cloud(.deleteNetwork):
+            self = .network
         case .cloud: self = .machines
         case .machine(.startServices(let services)), .machine(.stopServices(let services)):
             self = services.allSatisfy(NodeService.node.contains) ? .nodes : .controlPlane

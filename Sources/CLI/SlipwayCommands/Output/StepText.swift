@@ -39,6 +39,7 @@ enum StepText {
         case .cloud(.deleteRoute(let range)): return "route \(range)"
         case .cloud(.deleteNetwork): return "network \(name)"
         case .cloud(.deleteVolume): return "volume \(name) with its data"
+        case .cloud(.replacePolicies): return "replace the machines' policies"
         case .cloud(.publishIssuer(let url)): return "publish the issuer \(url), with an identity provider in IAM"
         case .cloud(.withdrawIssuers(let providers, let stores)): return "issuers: \((providers + stores).joined(separator: ", "))"
         case .record(.useIssuer(let url)): return "record that API servers may sign tokens as \(url)"
@@ -108,7 +109,7 @@ enum StepText {
         case .keepRecoveryKit: return old == Reason.unknownValue ? " (compared once the machine is reachable)" : nil
         // Digests mean nothing to the user.
         case .applyAddon: return old.prefix { $0 != "@" }.allSatisfy(\.isHexDigit) ? nil : " (\(old))"
-        case .ensureNetwork, .createMachine, .resizeMachine, .setRoute, .connect, .startServices, .stopServices,
+        case .ensureNetwork, .replacePolicies, .createMachine, .resizeMachine, .setRoute, .connect, .startServices, .stopServices,
             .admitNode, .cordonNode,
             .uncordonNode:
             return " (\(step.reason))"

@@ -10,6 +10,7 @@ public indirect enum Action: Codable, Sendable, Equatable {
     /// Names of actions, as they appear in step ids and plans.
     public enum Name: String, Codable, Sendable, CaseIterable {
         case ensureNetwork = "ensure-network"
+        case replacePolicies = "replace-policies"
         case createMachine = "create-machine"
         case startMachine = "start-machine"
         case stopMachine = "stop-machine"
@@ -136,6 +137,8 @@ extension Action {
 public enum CloudAction: Codable, Sendable, Equatable {
     /// Creates the network, or brings it up again.
     case ensureNetwork(cidr: IPv4CIDR?, podCIDR: IPv4CIDR, serviceCIDR: IPv4CIDR)
+    /// Replaces the machines' policies from another release. `ensureNetwork` only adds to them, because add-ons may still need them.
+    case replacePolicies
     case createMachine(design: DesiredMachine)
     case startMachine
     /// Shuts the machine down gracefully and keeps its disk.
@@ -156,6 +159,7 @@ public enum CloudAction: Codable, Sendable, Equatable {
     var name: Action.Name {
         switch self {
         case .ensureNetwork: .ensureNetwork
+        case .replacePolicies: .replacePolicies
         case .createMachine: .createMachine
         case .startMachine: .startMachine
         case .stopMachine: .stopMachine

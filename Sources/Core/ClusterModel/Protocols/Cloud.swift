@@ -79,6 +79,8 @@ public struct NetworkRequest: Codable, Sendable, Equatable {
     public var tags: [String: String]
     /// The spec with the network's zones and access rules. If nil, the existing network is brought up unchanged.
     public var spec: ClusterSpec?
+    /// If true, the machines lose the permissions that only another release's policies grant.
+    public var replacesPolicies: Bool?
 
     public init(
         cluster: ClusterIdentity, cidr: IPv4CIDR?, podCIDR: IPv4CIDR, serviceCIDR: IPv4CIDR, tags: [String: String],

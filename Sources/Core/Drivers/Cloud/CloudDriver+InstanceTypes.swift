@@ -1,6 +1,10 @@
 import ClusterModel
 
 extension CloudDriver {
+    func hasOtherTypes(_ design: DesiredMachine, in spec: ClusterSpec) -> Bool {
+        spec.pools.contains { $0.name == design.pool && $0.instanceTypes.count > 1 }
+    }
+
     /// Tries the pool's instance types in order until the cloud has capacity for one.
     ///
     /// Each attempt records its type in the intent before calling the cloud, and only a definite refusal moves on to the next type. After a

@@ -39,10 +39,14 @@ public struct CloudDriver: Driver {
         guard case .cloud(let action) = step.action else { throw step.wrongDriverError(to: .cloud) }
         switch action {
         case .ensureNetwork(let cidr, let podCIDR, let serviceCIDR):
-            return try await ensureNetwork(cidr, podCIDR, serviceCIDR, state: state, context: context)
+            return try await ensureNetwork(networkRequest(cidr, podCIDR, serviceCIDR, state: state), context: context)
+        case .replacePolicies:
+            let ranges = state.desired.spec.network
+            var request = networkRequest(state.network?.cidr, ranges.podCIDR, ranges.serviceCIDR, state: state)
+            request.replacesPolicies = true
+            return try await ensureNetwork(request, context: context)
         case .createMachine(let design):
-            let hasOtherTypes = state.desired.spec.pools.contains { $0.name == design.pool && $0.instanceTypes.count > 1 }
-            if design.market == .spot || hasOtherTypes && cloud.provider.traits.sellsOutOnDemand {
+            if design.market == .spot || hasOtherTypes(design, in: state.desired.spec) {
                 return try await createMachineOfAnyType(design, cluster: cluster, context: context)
             }
             return try await createMachine(design, cluster: cluster, context: context)
@@ -104,16 +108,17 @@ public struct CloudDriver: Driver {
         return tags
     }
 
-    private func ensureNetwork(
-        _ cidr: IPv4CIDR?, _ podCIDR: IPv4CIDR, _ serviceCIDR: IPv4CIDR, state: ClusterState, context: StepContext
-    ) async throws -> StepOutcome {
+    private func networkRequest(_ cidr: IPv4CIDR?, _ podCIDR: IPv4CIDR, _ serviceCIDR: IPv4CIDR, state: ClusterState) -> NetworkRequest {
         var tags = tags(state.identity)
         if state.desired.spec.deletionProtection { tags[Tag.deletionProtection] = "true" }
-        let record = try await cloud.ensureNetwork(
-            NetworkRequest(
-                cluster: state.identity, cidr: cidr, podCIDR: podCIDR, serviceCIDR: serviceCIDR, tags: tags,
-                spec: state.networkSpec(state.desired.spec)))
-        if state.network != record { try await context.record(.network(record)) }
+        return NetworkRequest(
+            cluster: state.identity, cidr: cidr, podCIDR: podCIDR, serviceCIDR: serviceCIDR, tags: tags,
+            spec: state.networkSpec(state.desired.spec))
+    }
+
+    private func ensureNetwork(_ request: NetworkRequest, context: StepContext) async throws -> StepOutcome {
+        let record = try await cloud.ensureNetwork(request)
+        if await context.state().network != record { try await context.record(.network(record)) }
         return .changed
     }
 

@@ -64,7 +64,8 @@ struct MachinePromise: Sendable {
                 .cluster(.uncordonNode), .cluster(.validateNode):
                 break
             // These change something other than what a machine runs.
-            case .cloud(.ensureNetwork), .cloud(.setRoute), .cloud(.deleteRoute), .cloud(.deleteNetwork), .cloud(.deleteVolume),
+            case .cloud(.ensureNetwork), .cloud(.replacePolicies), .cloud(.setRoute), .cloud(.deleteRoute), .cloud(.deleteNetwork),
+                .cloud(.deleteVolume),
                 .cloud(.publishIssuer), .cloud(.withdrawIssuers), .machine(.keepRecoveryKit), .cluster(.applyManifests),
                 .cluster(.applyAddon), .cluster(.removeAddon), .cluster(.deleteKeptObjects), .cluster(.applyRelease),
                 .cluster(.uninstallRelease), .cluster(.disownRelease), .cluster(.spreadDNS), .record:

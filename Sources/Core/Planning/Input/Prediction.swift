@@ -99,7 +99,8 @@ public struct Prediction: Sendable {
         // These belong to plans after which nothing is predicted.
         case .machine(.upgradePackages), .machine(.rebootMachine), .record(.markDeleting), .record(.forgetCluster): break
         // A later plan may repeat these, which disrupts no machine.
-        case .cloud(.ensureNetwork), .cloud(.deleteNetwork), .cloud(.deleteVolume), .cloud(.publishIssuer), .cloud(.withdrawIssuers),
+        case .cloud(.ensureNetwork), .cloud(.replacePolicies), .cloud(.deleteNetwork), .cloud(.deleteVolume), .cloud(.publishIssuer),
+            .cloud(.withdrawIssuers),
             .machine(.keepRecoveryKit), .cluster(.applyManifests), .cluster(.applyAddon), .cluster(.removeAddon),
             .cluster(.deleteKeptObjects), .cluster(.applyRelease), .cluster(.uninstallRelease), .cluster(.disownRelease),
             .cluster(.spreadDNS):

@@ -10,20 +10,23 @@ extension Planner {
         return plan
     }
 
-    /// Lets an update rewrite the outdated parts of a network that otherwise matches the spec. Only add-ons wait for that, because their
-    /// new releases may need the new permissions.
+    /// Lets an update replace another release's policies. While add-ons change, the machines have the permissions of both releases.
     public static func refreshingNetwork(in plan: Plan, _ input: PlanningInput) -> Plan {
         guard input.isUpdate(plan.intent), !plan.isDeferred, let network = input.observation.cloud.network else { return plan }
         let outdated = NetworkDifference.outdated(on: input.desired.spec.cloud.provider, observed: network.parts ?? [:])
-        guard let reason = NetworkDifference.summary(outdated), !plan.steps.contains(where: { $0.action.name == .ensureNetwork }) else {
-            return plan
-        }
-        let ranges = input.desired.spec.network
-        let action = Action.cloud(.ensureNetwork(cidr: network.record.cidr, podCIDR: ranges.podCIDR, serviceCIDR: ranges.serviceCIDR))
-        let refresh = Step(Address(.network, input.state.name), action, after: [], reason: reason)
+        guard let reason = NetworkDifference.summary(outdated) else { return plan }
+        let address = Address(.network, input.state.name)
         var plan = plan
-        for index in plan.steps.indices where plan.steps[index].action.name == .applyAddon { plan.steps[index].after.append(refresh.id) }
-        plan.steps.insert(refresh, at: 0)
+        let addons = plan.steps.indices.filter { plan.steps[$0].action.name == .applyAddon }
+        if !addons.isEmpty, !plan.steps.contains(where: { $0.action.name == .ensureNetwork }) {
+            let ranges = input.desired.spec.network
+            let action = Action.cloud(.ensureNetwork(cidr: network.record.cidr, podCIDR: ranges.podCIDR, serviceCIDR: ranges.serviceCIDR))
+            let grant = Step(address, action, after: [], reason: Reason(reason.field, old: reason.old, new: "both releases'"))
+            for index in addons { plan.steps[index].after.append(grant.id) }
+            plan.steps.insert(grant, at: 0)
+        }
+        let users = plan.steps.filter { [.ensureNetwork, .applyAddon, .removeAddon].contains($0.action.name) }
+        plan.steps.append(Step(address, .cloud(.replacePolicies), after: users.map(\.id), reason: reason))
         return plan
     }
 }

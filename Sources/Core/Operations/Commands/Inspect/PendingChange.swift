@@ -52,7 +52,7 @@ extension PendingChange {
             let summary = "\(verb) the add-on\(names.count == 1 ? "" : "s") \(names.joined(separator: ", "))"
             changes.append(PendingChange(command: update, summary: summary))
         }
-        if state.network != nil, steps.contains(where: { $0.action.name == .ensureNetwork }) {
+        if state.network != nil, steps.contains(where: { [.ensureNetwork, .replacePolicies].contains($0.action.name) }) {
             changes.append(PendingChange(command: update, summary: "update the network"))
         }
         if changes.isEmpty, steps.contains(where: { $0.action.name != .connect }) {
