@@ -11,7 +11,8 @@ import Testing
 @Suite(.tier(.realTime)) struct MisbehavingServerTests {
     private typealias Response = LoopbackServer.Response
 
-    private static let vpcs = "<DescribeVpcsResponse><vpcSet><item><vpcId>vpc-1</vpcId></item></vpcSet></DescribeVpcsResponse>"
+    private static let vpcs =
+        "<DescribeVpcsResponse><vpcSet><item><vpcId>vpc-1</vpcId><cidrBlock/><tagSet/></item></vpcSet></DescribeVpcsResponse>"
 
     private func with<Result>(
         clock: TestClock = TestClock(), timeout: Duration = .seconds(20),
@@ -71,7 +72,8 @@ import Testing
 
     /// A retried create must be identical to the first attempt, including its client token.
     @Test func retrySendsIdenticalRequest() async throws {
-        try await with({ $0.count == 1 ? .status("500 Oops") : .ok("<RunInstancesResponse/>") }) { account, server in
+        try await with({ $0.count == 1 ? .status("500 Oops") : .ok("<RunInstancesResponse><instancesSet/></RunInstancesResponse>") }) {
+            account, server in
             _ = try await account.send(EC2.RunInstancesRequest(maxCount: 1, minCount: 1))
             let bodies = server.requests.map(\.body)
             #expect(bodies.count == 2 && bodies[0] == bodies[1])
@@ -181,7 +183,8 @@ import Testing
             // One page has to be requested twice.
             if request.count == 3 { return .status("500 Oops") }
             return .ok(
-                "<DescribeVpcsResponse><vpcSet><item><vpcId>vpc-\(number)</vpcId></item></vpcSet>\(next)</DescribeVpcsResponse>")
+                "<DescribeVpcsResponse><vpcSet><item><vpcId>vpc-\(number)</vpcId><cidrBlock/></item></vpcSet>\(next)</DescribeVpcsResponse>"
+            )
         }) { account, _ in
             let pages = try await account.pages(EC2.DescribeVpcsRequest(maxResults: 1))
             #expect(pages.flatMap(\.vpcs).map(\.vpcId) == ["vpc-1", "vpc-2", "vpc-3", "vpc-4", "vpc-5"])
@@ -190,7 +193,7 @@ import Testing
     }
 
     @Test func paginationLoopIsRejected() async throws {
-        try await with({ _ in .ok("<DescribeVpcsResponse><nextToken>t</nextToken></DescribeVpcsResponse>") }) { account, server in
+        try await with({ _ in .ok("<DescribeVpcsResponse><vpcSet/><nextToken>t</nextToken></DescribeVpcsResponse>") }) { account, server in
             let error = await #expect(throws: SlipwayError.self) { try await account.pages(EC2.DescribeVpcsRequest()) }
             #expect(error?.cause == "page 2 names itself as the next page" && server.requests.count == 2)
         }

@@ -17,8 +17,16 @@ import Testing
 
         init<Operation: AWSOperation>(_ operation: Operation) {
             service = Operation.service
-            success = FakeTransport.success(Operation.self)
+            success = FakeTransport.success(Operation.self, fields: Self.emptyFields(at: operation.requiredFields.map(\.path)))
             send = { _ = try await $0.send(operation, maxWait: $1) }
+        }
+
+        /// Returns the required elements with no text, and each list with no items.
+        private static func emptyFields(at paths: [String]) -> String {
+            let groups = Dictionary(grouping: paths.map { $0.split(separator: ".", maxSplits: 1).map(String.init) }) { $0[0] }
+            return groups.filter { $0.value.contains { $0.count == 1 } }.map { name, parts in
+                "<\(name)>\(emptyFields(at: parts.compactMap { $0.dropFirst().first }))</\(name)>"
+            }.joined()
         }
     }
 

@@ -295,9 +295,8 @@ import Testing
         let new = try Sample(nodes: "mixedInstancesPolicy: {instances: [c5.large, c4.large], \(shares)}").imported()
         #expect(new.spec.pools[0].spot == isSpot)
         #expect(new.spec.pools[0].instanceType == "c5.large")
-        #expect(new.spec.pools[0].instanceTypes == (isSpot ? ["c5.large", "c4.large"] : ["c5.large"]))
-        let isLost: Bool = new.list(nodeRoles: "spec.mixedInstancesPolicy.instances[1]") == .lost
-        #expect(isLost != isSpot)
+        #expect(new.spec.pools[0].instanceTypes == ["c5.large", "c4.large"])
+        #expect(new.list(nodeRoles: "spec.mixedInstancesPolicy.instances[1]") != .lost)
     }
 
     @Test func maxPriceMeansSpot() throws {

@@ -26,12 +26,12 @@ import Testing
         #expect(SpecValidation.diagnostics(for: spec).map(\.message) == ["the cloud is local: there are no spot instances"])
     }
 
-    @Test func otherInstanceTypesMustBeUniqueAndNeedSpot() throws {
+    @Test func otherInstanceTypesMustBeUniqueAndNeedACloud() throws {
         var cluster = try Specs.cluster()
         cluster.spec.pools[0].otherInstanceTypes = ["local.large", "local.huge", "local.large"]
         let pool = cluster.spec.pools[0]
         #expect(try JSONDecoder().decode(PoolSpec.self, from: JSONEncoder().encode(pool)) == pool)
-        #expect(SpecValidation.diagnostics(for: cluster).map(\.message) == ["only a spot pool has several instance types"])
+        #expect(SpecValidation.diagnostics(for: cluster).map(\.message) == ["the cloud is local: no instance type sells out"])
         cluster.spec.pools[0].spot = true
         let messages: [String] = SpecValidation.diagnostics(for: cluster).map(\.message)
         #expect(messages.contains("unknown instance type 'local.huge'") && messages.contains("the pool has 'local.large' twice"))

@@ -15,8 +15,9 @@ extension AWSCloud {
     func launch(_ request: MachineRequest) async throws -> EC2.Instance {
         var refusal: AWSError?
         var hasWaited = false
+        let type = request.market == .spot || request.hasOtherTypes ? request.instanceType : nil
         for number in 1...Self.maxLaunches {
-            let token = Self.clientToken(request.token, launch: number, type: request.market == .spot ? request.instanceType : nil)
+            let token = Self.clientToken(request.token, launch: number, type: type)
             do {
                 let instance = try await once(
                     find: { try await self.living(request) }, make: { try await self.run(request, token: token, $0) })
@@ -39,6 +40,24 @@ extension AWSCloud {
             cause: "\(Self.maxLaunches) instances have terminated since yesterday" + (refusal.map { ": \($0)" } ?? ""),
             hint: "find out why from the console output or EC2's state reason, and try again tomorrow")
     }
+
+    /// Runs `work` and marks the errors that another instance type may not get.
+    func explainingShortage<Value>(_ request: MachineRequest, _ work: () async throws -> Value) async throws -> Value {
+        do {
+            return try await work()
+        } catch let error as AWSError where request.market == .spot {
+            guard var refusal = error.spotError(type: request.instanceType, zone: request.zone) else { throw error }
+            refusal.lacksCapacity = !error.code.contains("ServiceLinkedRole")
+            throw refusal
+        } catch let error as AWSError where request.hasOtherTypes && Self.shortageCodes.contains(error.code) {
+            var refusal = error.error(doing: "creating the machine")
+            refusal.lacksCapacity = true
+            throw refusal
+        }
+    }
+
+    /// A zone may lack a type for now or for good, and each family of types has its own quota.
+    private static let shortageCodes = ["InsufficientInstanceCapacity", "Unsupported", "VcpuLimitExceeded"]
 
     private func living(_ request: MachineRequest) async throws -> EC2.Instance? {
         try await instances(request.cluster, token: request.token).first

@@ -14,7 +14,7 @@ extension AWSCloud {
                 return try await settle(instance, request.cluster)
             }
             let launched = try await explainingNewAccount(request.instanceType) {
-                try await self.spot(request) { try await self.launch(request) }
+                try await self.explainingShortage(request) { try await self.launch(request) }
             }
             return try await settle(launched, request.cluster)
         }
@@ -166,7 +166,7 @@ extension AWSCloud {
         let reached = try await context.poll(every: .seconds(2), for: stateTimeout, onTransientError: { _ in }) {
             () async throws -> EC2.Instance? in
             let seen = try await AWSInventory.missing("InvalidInstanceID.NotFound") {
-                try await self.aws.pages(EC2.DescribeInstancesRequest(instanceIds: [id])).flatMap(\.reservations).flatMap(\.instances).first
+                try await self.aws.instances(EC2.DescribeInstancesRequest(instanceIds: [id])).first
             }
             if let seen, state != "terminated", seen.status == .terminated {
                 throw SlipwayError(

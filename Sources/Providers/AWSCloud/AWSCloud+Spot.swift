@@ -4,17 +4,6 @@ import ClusterModel
 import Synchronization
 
 extension AWSCloud {
-    /// Runs `work` and explains errors that only spot instances get, because AWS's own messages assume background knowledge.
-    func spot<Value>(_ request: MachineRequest, _ work: () async throws -> Value) async throws -> Value {
-        do {
-            return try await work()
-        } catch let error as AWSError where request.market == .spot {
-            guard var refusal = error.spotError(type: request.instanceType, zone: request.zone) else { throw error }
-            refusal.lacksCapacity = !error.code.contains("ServiceLinkedRole")
-            throw refusal
-        }
-    }
-
     /// Reports pools that mix CPU architectures, since pod images and a custom machine image may support only one. Call `cacheArchitectures`
     /// first.
     func mixedPoolProblems(_ spec: ClusterSpec) -> [String] {

@@ -60,13 +60,14 @@ public final class AWSCloud: CloudWithDefaults, LoadBalancerService, VolumeServi
     /// - Parameters:
     ///   - region: nil uses the region from the settings.
     ///   - transport: nil uses the real network.
+    ///   - isForDeletion: See `CloudLocation.isForDeletion`.
     /// - Throws: `.usage` if no region is set or the settings are invalid.
     public init(
-        settings: AWSSettings, region: String?, transport: (any AWSTransport)? = nil, context: RunContext = .live,
-        say: @escaping @Sendable (String) -> Void
+        settings: AWSSettings, region: String?, transport: (any AWSTransport)? = nil, isForDeletion: Bool = false,
+        context: RunContext = .live, say: @escaping @Sendable (String) -> Void
     ) throws {
         aws = try AWSAccount(
-            settings: settings, region: region, transport: transport, context: context,
+            settings: settings, region: region, transport: transport, context: context, isForDeletion: isForDeletion,
             waiting: { refusal, pause in
                 guard pause >= Self.minReportedDelay else { return }
                 say("AWS: \(refusal.operation ?? "a call") is refused for now (\(refusal.code)), next try in \(pause.components.seconds) s")

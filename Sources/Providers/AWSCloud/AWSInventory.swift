@@ -193,7 +193,15 @@ struct AWSInventory: Sendable {
 extension AWSAccount {
     /// Returns all instances that match the filters.
     func instances(_ filters: [EC2.Filter]) async throws -> [EC2.Instance] {
-        try await pages(EC2.DescribeInstancesRequest(filters: filters)).flatMap(\.reservations).flatMap(\.instances)
+        try await instances(EC2.DescribeInstancesRequest(filters: filters))
+    }
+
+    func instances(_ request: EC2.DescribeInstancesRequest) async throws -> [EC2.Instance] {
+        let all = try await pages(request).flatMap(\.reservations).flatMap(\.instances)
+        // A terminated instance has no address, so the operation can't require one.
+        let lacksAddress = all.contains { $0.machineName != nil && $0.state?.name == "running" && $0.privateIpAddress == nil }
+        guard lacksAddress, !isForDeletion else { return all }
+        throw AWSRequiredField("reservationSet.item.instancesSet.item.privateIpAddress").error(in: EC2.DescribeInstancesRequest.fullName)
     }
 
     /// Returns the cluster's instances with the given tag, best first (see `isBetter`).

@@ -21,6 +21,14 @@ extension EC2 {
         public static var isReadOnly: Bool { true }
 
         public func encode(into fields: inout AWSFields) {}
+
+        public var requiredFields: [AWSRequiredField] {
+            [
+                AWSRequiredField("availabilityZoneInfo", unlessDeleting: true),
+                AWSRequiredField("availabilityZoneInfo.item.zoneState", unlessDeleting: true),
+                AWSRequiredField("availabilityZoneInfo.item.zoneName", unlessDeleting: true),
+            ]
+        }
     }
 
     /// The answer to DescribeAvailabilityZones.
@@ -65,6 +73,14 @@ extension EC2 {
             next.nextToken = token
             return next
         }
+
+        public var requiredFields: [AWSRequiredField] {
+            [
+                AWSRequiredField("instanceTypeOfferingSet", unlessDeleting: true),
+                AWSRequiredField("instanceTypeOfferingSet.item.instanceType", unlessDeleting: true),
+                AWSRequiredField("instanceTypeOfferingSet.item.location", unlessDeleting: true),
+            ]
+        }
     }
 
     /// The answer to DescribeInstanceTypeOfferings.
@@ -106,6 +122,17 @@ extension EC2 {
             var next = self
             next.nextToken = token
             return next
+        }
+
+        public var requiredFields: [AWSRequiredField] {
+            [
+                AWSRequiredField("instanceTypeSet", unlessDeleting: true),
+                AWSRequiredField("instanceTypeSet.item.instanceType", unlessDeleting: true),
+                AWSRequiredField("instanceTypeSet.item.processorInfo", unlessDeleting: true),
+                AWSRequiredField("instanceTypeSet.item.processorInfo.supportedArchitectures", unlessDeleting: true),
+                AWSRequiredField("instanceTypeSet.item.vCpuInfo", unlessDeleting: true),
+                AWSRequiredField("instanceTypeSet.item.vCpuInfo.defaultVCpus", unlessDeleting: true),
+            ]
         }
     }
 
@@ -157,6 +184,15 @@ extension EC2 {
             next.nextToken = token
             return next
         }
+
+        public var requiredFields: [AWSRequiredField] {
+            [
+                AWSRequiredField("imagesSet.item.tagSet.item.key"),
+                AWSRequiredField("imagesSet.item.tagSet.item.value"),
+                AWSRequiredField("imagesSet", unlessDeleting: true),
+                AWSRequiredField("imagesSet.item.imageId", unlessDeleting: true),
+            ] + (filters.contains { $0.name?.hasPrefix("tag") == true } ? [AWSRequiredField("imagesSet.item.tagSet")] : [])
+        }
     }
 
     /// The answer to DescribeImages.
@@ -191,6 +227,16 @@ extension EC2 {
         public func encode(into fields: inout AWSFields) {
             fields.put("CidrBlock", cidrBlock)
             fields.put("TagSpecification", tagSpecifications, item: nil)
+        }
+
+        public var requiredFields: [AWSRequiredField] {
+            [
+                AWSRequiredField("vpc.cidrBlock"),
+                AWSRequiredField("vpc.tagSet.item.key"),
+                AWSRequiredField("vpc.tagSet.item.value"),
+                AWSRequiredField("vpc.vpcId"),
+                AWSRequiredField("vpc", unlessDeleting: true),
+            ]
         }
     }
 
@@ -239,6 +285,16 @@ extension EC2 {
             var next = self
             next.nextToken = token
             return next
+        }
+
+        public var requiredFields: [AWSRequiredField] {
+            [
+                AWSRequiredField("vpcSet"),
+                AWSRequiredField("vpcSet.item.cidrBlock"),
+                AWSRequiredField("vpcSet.item.tagSet.item.key"),
+                AWSRequiredField("vpcSet.item.tagSet.item.value"),
+                AWSRequiredField("vpcSet.item.vpcId"),
+            ] + (filters.contains { $0.name?.hasPrefix("tag") == true } ? [AWSRequiredField("vpcSet.item.tagSet")] : [])
         }
     }
 
@@ -391,6 +447,16 @@ extension EC2 {
             fields.put("TagSpecification", tagSpecifications, item: nil)
             fields.put("VpcId", vpcId)
         }
+
+        public var requiredFields: [AWSRequiredField] {
+            [
+                AWSRequiredField("subnet.subnetId"),
+                AWSRequiredField("subnet.tagSet.item.key"),
+                AWSRequiredField("subnet.tagSet.item.value"),
+                AWSRequiredField("subnet", unlessDeleting: true),
+                AWSRequiredField("subnet.availabilityZone", unlessDeleting: true),
+            ]
+        }
     }
 
     /// The answer to CreateSubnet.
@@ -434,6 +500,16 @@ extension EC2 {
             var next = self
             next.nextToken = token
             return next
+        }
+
+        public var requiredFields: [AWSRequiredField] {
+            [
+                AWSRequiredField("subnetSet"),
+                AWSRequiredField("subnetSet.item.subnetId"),
+                AWSRequiredField("subnetSet.item.tagSet.item.key"),
+                AWSRequiredField("subnetSet.item.tagSet.item.value"),
+                AWSRequiredField("subnetSet.item.availabilityZone", unlessDeleting: true),
+            ] + (filters.contains { $0.name?.hasPrefix("tag") == true } ? [AWSRequiredField("subnetSet.item.tagSet")] : [])
         }
     }
 
@@ -485,6 +561,17 @@ extension EC2 {
 
         public func encode(into fields: inout AWSFields) {
             fields.put("TagSpecification", tagSpecifications, item: nil)
+        }
+
+        public var requiredFields: [AWSRequiredField] {
+            [
+                AWSRequiredField("internetGateway.attachmentSet"),
+                AWSRequiredField("internetGateway.attachmentSet.item.vpcId"),
+                AWSRequiredField("internetGateway.internetGatewayId"),
+                AWSRequiredField("internetGateway.tagSet.item.key"),
+                AWSRequiredField("internetGateway.tagSet.item.value"),
+                AWSRequiredField("internetGateway", unlessDeleting: true),
+            ]
         }
     }
 
@@ -574,6 +661,17 @@ extension EC2 {
             next.nextToken = token
             return next
         }
+
+        public var requiredFields: [AWSRequiredField] {
+            [
+                AWSRequiredField("internetGatewaySet"),
+                AWSRequiredField("internetGatewaySet.item.attachmentSet"),
+                AWSRequiredField("internetGatewaySet.item.attachmentSet.item.vpcId"),
+                AWSRequiredField("internetGatewaySet.item.internetGatewayId"),
+                AWSRequiredField("internetGatewaySet.item.tagSet.item.key"),
+                AWSRequiredField("internetGatewaySet.item.tagSet.item.value"),
+            ] + (filters.contains { $0.name?.hasPrefix("tag") == true } ? [AWSRequiredField("internetGatewaySet.item.tagSet")] : [])
+        }
     }
 
     /// The answer to DescribeInternetGateways.
@@ -632,6 +730,18 @@ extension EC2 {
             fields.put("ClientToken", clientToken ?? fields.token)
             fields.put("TagSpecification", tagSpecifications, item: nil)
             fields.put("VpcId", vpcId)
+        }
+
+        public var requiredFields: [AWSRequiredField] {
+            [
+                AWSRequiredField("routeTable.associationSet"),
+                AWSRequiredField("routeTable.associationSet.item.routeTableAssociationId"),
+                AWSRequiredField("routeTable.routeTableId"),
+                AWSRequiredField("routeTable.tagSet.item.key"),
+                AWSRequiredField("routeTable.tagSet.item.value"),
+                AWSRequiredField("routeTable", unlessDeleting: true),
+                AWSRequiredField("routeTable.routeSet", unlessDeleting: true),
+            ]
         }
     }
 
@@ -731,6 +841,18 @@ extension EC2 {
             var next = self
             next.nextToken = token
             return next
+        }
+
+        public var requiredFields: [AWSRequiredField] {
+            [
+                AWSRequiredField("routeTableSet"),
+                AWSRequiredField("routeTableSet.item.associationSet"),
+                AWSRequiredField("routeTableSet.item.associationSet.item.routeTableAssociationId"),
+                AWSRequiredField("routeTableSet.item.routeTableId"),
+                AWSRequiredField("routeTableSet.item.tagSet.item.key"),
+                AWSRequiredField("routeTableSet.item.tagSet.item.value"),
+                AWSRequiredField("routeTableSet.item.routeSet", unlessDeleting: true),
+            ] + (filters.contains { $0.name?.hasPrefix("tag") == true } ? [AWSRequiredField("routeTableSet.item.tagSet")] : [])
         }
     }
 
@@ -892,6 +1014,12 @@ extension EC2 {
             fields.put("Domain", domain)
             fields.put("TagSpecification", tagSpecifications, item: nil)
         }
+
+        public var requiredFields: [AWSRequiredField] {
+            [
+                AWSRequiredField("allocationId", unlessDeleting: true),
+            ]
+        }
     }
 
     /// The answer to AllocateAddress. 2 of its 8 members.
@@ -922,6 +1050,15 @@ extension EC2 {
 
         public func encode(into fields: inout AWSFields) {
             fields.put("Filter", filters, item: nil)
+        }
+
+        public var requiredFields: [AWSRequiredField] {
+            [
+                AWSRequiredField("addressesSet"),
+                AWSRequiredField("addressesSet.item.allocationId"),
+                AWSRequiredField("addressesSet.item.tagSet.item.key"),
+                AWSRequiredField("addressesSet.item.tagSet.item.value"),
+            ] + (filters.contains { $0.name?.hasPrefix("tag") == true } ? [AWSRequiredField("addressesSet.item.tagSet")] : [])
         }
     }
 
@@ -988,6 +1125,16 @@ extension EC2 {
             fields.put("SubnetId", subnetId)
             fields.put("TagSpecification", tagSpecifications, item: nil)
         }
+
+        public var requiredFields: [AWSRequiredField] {
+            [
+                AWSRequiredField("natGateway.natGatewayId"),
+                AWSRequiredField("natGateway.state"),
+                AWSRequiredField("natGateway.tagSet.item.key"),
+                AWSRequiredField("natGateway.tagSet.item.value"),
+                AWSRequiredField("natGateway", unlessDeleting: true),
+            ]
+        }
     }
 
     /// The answer to CreateNatGateway.
@@ -1033,6 +1180,16 @@ extension EC2 {
             var next = self
             next.nextToken = token
             return next
+        }
+
+        public var requiredFields: [AWSRequiredField] {
+            [
+                AWSRequiredField("natGatewaySet"),
+                AWSRequiredField("natGatewaySet.item.natGatewayId"),
+                AWSRequiredField("natGatewaySet.item.state"),
+                AWSRequiredField("natGatewaySet.item.tagSet.item.key"),
+                AWSRequiredField("natGatewaySet.item.tagSet.item.value"),
+            ] + (filter.contains { $0.name?.hasPrefix("tag") == true } ? [AWSRequiredField("natGatewaySet.item.tagSet")] : [])
         }
     }
 
@@ -1106,6 +1263,14 @@ extension EC2 {
             fields.put("TagSpecification", tagSpecifications, item: nil)
             fields.put("VpcId", vpcId)
         }
+
+        public var requiredFields: [AWSRequiredField] {
+            [
+                AWSRequiredField("tagSet.item.key"),
+                AWSRequiredField("tagSet.item.value"),
+                AWSRequiredField("groupId", unlessDeleting: true),
+            ]
+        }
     }
 
     /// The answer to CreateSecurityGroup. 2 of its 3 members.
@@ -1151,6 +1316,21 @@ extension EC2 {
             var next = self
             next.nextToken = token
             return next
+        }
+
+        public var requiredFields: [AWSRequiredField] {
+            [
+                AWSRequiredField("securityGroupInfo"),
+                AWSRequiredField("securityGroupInfo.item.groupId"),
+                AWSRequiredField("securityGroupInfo.item.groupName"),
+                AWSRequiredField("securityGroupInfo.item.ipPermissions"),
+                AWSRequiredField("securityGroupInfo.item.ipPermissions.item.ipProtocol"),
+                AWSRequiredField("securityGroupInfo.item.ipPermissions.item.groups"),
+                AWSRequiredField("securityGroupInfo.item.ipPermissionsEgress.item.ipProtocol"),
+                AWSRequiredField("securityGroupInfo.item.ipPermissionsEgress.item.groups"),
+                AWSRequiredField("securityGroupInfo.item.tagSet.item.key"),
+                AWSRequiredField("securityGroupInfo.item.tagSet.item.value"),
+            ] + (filters.contains { $0.name?.hasPrefix("tag") == true } ? [AWSRequiredField("securityGroupInfo.item.tagSet")] : [])
         }
     }
 
@@ -1402,6 +1582,20 @@ extension EC2 {
             fields.put("TagSpecification", tagSpecifications, item: nil)
             fields.put("UserData", userData)
         }
+
+        public var requiredFields: [AWSRequiredField] {
+            [
+                AWSRequiredField("instancesSet"),
+                AWSRequiredField("instancesSet.item.instanceId"),
+                AWSRequiredField("instancesSet.item.instanceState"),
+                AWSRequiredField("instancesSet.item.instanceState.name"),
+                AWSRequiredField("instancesSet.item.tagSet.item.key"),
+                AWSRequiredField("instancesSet.item.tagSet.item.value"),
+                AWSRequiredField("instancesSet.item.instanceType", unlessDeleting: true),
+                AWSRequiredField("instancesSet.item.placement", unlessDeleting: true),
+                AWSRequiredField("instancesSet.item.placement.availabilityZone", unlessDeleting: true),
+            ]
+        }
     }
 
     /// Asks for DescribeInstances. 4 of its 6 members.
@@ -1441,6 +1635,21 @@ extension EC2 {
             next.nextToken = token
             return next
         }
+
+        public var requiredFields: [AWSRequiredField] {
+            [
+                AWSRequiredField("reservationSet"),
+                AWSRequiredField("reservationSet.item.instancesSet"),
+                AWSRequiredField("reservationSet.item.instancesSet.item.instanceId"),
+                AWSRequiredField("reservationSet.item.instancesSet.item.instanceState"),
+                AWSRequiredField("reservationSet.item.instancesSet.item.instanceState.name"),
+                AWSRequiredField("reservationSet.item.instancesSet.item.tagSet.item.key"),
+                AWSRequiredField("reservationSet.item.instancesSet.item.tagSet.item.value"),
+                AWSRequiredField("reservationSet.item.instancesSet.item.instanceType", unlessDeleting: true),
+                AWSRequiredField("reservationSet.item.instancesSet.item.placement", unlessDeleting: true),
+                AWSRequiredField("reservationSet.item.instancesSet.item.placement.availabilityZone", unlessDeleting: true),
+            ] + (filters.contains { $0.name?.hasPrefix("tag") == true } ? [AWSRequiredField("reservationSet.item.instancesSet.item.tagSet")] : [])
+        }
     }
 
     /// The answer to DescribeInstances.
@@ -1451,6 +1660,60 @@ extension EC2 {
         public init(_ node: AWSNode) {
             nextToken = node.read("nextToken")
             reservations = node.list("reservationSet", item: "item")
+        }
+    }
+
+    /// Asks for DescribeInstanceStatus. 2 of its 7 members.
+    public struct DescribeInstanceStatusRequest: AWSPagedOperation, Equatable {
+        public let instanceIds: [String]
+        public var nextToken: String?
+
+        public init(
+            instanceIds: [String] = [],
+            nextToken: String? = nil
+        ) {
+            self.instanceIds = instanceIds
+            self.nextToken = nextToken
+        }
+
+        public typealias Output = DescribeInstanceStatusResponse
+        public static var service: AWSService { EC2.service }
+        public static var name: String { "DescribeInstanceStatus" }
+        public static var isReadOnly: Bool { true }
+
+        public func encode(into fields: inout AWSFields) {
+            fields.put("InstanceId", instanceIds, item: nil)
+            fields.put("NextToken", nextToken)
+        }
+
+        public func next(after output: DescribeInstanceStatusResponse) -> Self? {
+            guard let token = output.nextToken, !token.isEmpty else { return nil }
+            var next = self
+            next.nextToken = token
+            return next
+        }
+
+        public var requiredFields: [AWSRequiredField] {
+            [
+                AWSRequiredField("instanceStatusSet", unlessDeleting: true),
+                AWSRequiredField("instanceStatusSet.item.eventsSet.item.code", unlessDeleting: true),
+                AWSRequiredField("instanceStatusSet.item.instanceId", unlessDeleting: true),
+                AWSRequiredField("instanceStatusSet.item.instanceStatus", unlessDeleting: true),
+                AWSRequiredField("instanceStatusSet.item.instanceStatus.status", unlessDeleting: true),
+                AWSRequiredField("instanceStatusSet.item.systemStatus", unlessDeleting: true),
+                AWSRequiredField("instanceStatusSet.item.systemStatus.status", unlessDeleting: true),
+            ]
+        }
+    }
+
+    /// The answer to DescribeInstanceStatus.
+    public struct DescribeInstanceStatusResponse: AWSDecodableShape {
+        public let instanceStatuses: [InstanceStatus]
+        public let nextToken: String?
+
+        public init(_ node: AWSNode) {
+            instanceStatuses = node.list("instanceStatusSet", item: "item")
+            nextToken = node.read("nextToken")
         }
     }
 
@@ -1492,6 +1755,12 @@ extension EC2 {
         public func encode(into fields: inout AWSFields) {
             fields.put("InstanceId", instanceIds, item: nil)
         }
+
+        public var requiredFields: [AWSRequiredField] {
+            [
+                AWSRequiredField("instancesSet.item.previousState.name"),
+            ]
+        }
     }
 
     /// The answer to StopInstances.
@@ -1520,6 +1789,12 @@ extension EC2 {
 
         public func encode(into fields: inout AWSFields) {
             fields.put("InstanceId", instanceIds, item: nil)
+        }
+
+        public var requiredFields: [AWSRequiredField] {
+            [
+                AWSRequiredField("instancesSet.item.previousState.name"),
+            ]
         }
     }
 
@@ -1841,6 +2116,15 @@ extension EC2 {
             next.nextToken = token
             return next
         }
+
+        public var requiredFields: [AWSRequiredField] {
+            [
+                AWSRequiredField("volumeSet"),
+                AWSRequiredField("volumeSet.item.tagSet.item.key"),
+                AWSRequiredField("volumeSet.item.tagSet.item.value"),
+                AWSRequiredField("volumeSet.item.volumeId"),
+            ] + (filters.contains { $0.name?.hasPrefix("tag") == true } ? [AWSRequiredField("volumeSet.item.tagSet")] : [])
+        }
     }
 
     /// The answer to DescribeVolumes.
@@ -1933,6 +2217,13 @@ extension EC2 {
             fields.put("VpcEndpointType", vpcEndpointType)
             fields.put("VpcId", vpcId)
         }
+
+        public var requiredFields: [AWSRequiredField] {
+            [
+                AWSRequiredField("vpcEndpoint.tagSet.item.key"),
+                AWSRequiredField("vpcEndpoint.tagSet.item.value"),
+            ]
+        }
     }
 
     /// The answer to CreateVpcEndpoint.
@@ -1974,6 +2265,14 @@ extension EC2 {
             var next = self
             next.nextToken = token
             return next
+        }
+
+        public var requiredFields: [AWSRequiredField] {
+            [
+                AWSRequiredField("vpcEndpointSet"),
+                AWSRequiredField("vpcEndpointSet.item.tagSet.item.key"),
+                AWSRequiredField("vpcEndpointSet.item.tagSet.item.value"),
+            ] + (filters.contains { $0.name?.hasPrefix("tag") == true } ? [AWSRequiredField("vpcEndpointSet.item.tagSet")] : [])
         }
     }
 

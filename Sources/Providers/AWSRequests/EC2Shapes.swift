@@ -189,6 +189,15 @@ extension EC2 {
         }
     }
 
+    /// A part of answers. 1 of its 2 members.
+    public struct EbsStatusSummary: AWSDecodableShape {
+        public let status: String?
+
+        public init(_ node: AWSNode) {
+            status = node.read("status")
+        }
+    }
+
     /// A part of requests.
     public struct Filter: Equatable, AWSEncodableShape {
         public let name: String?
@@ -503,6 +512,45 @@ extension EC2 {
         public init(_ node: AWSNode) {
             instanceId = node.read("instanceId")
             previousState = node.read("previousState")
+        }
+    }
+
+    /// A part of answers. 5 of its 12 members.
+    public struct InstanceStatus: AWSDecodableShape {
+        public let attachedEbsStatus: EbsStatusSummary?
+        public let events: [InstanceStatusEvent]
+        public let instanceId: String?
+        public let instanceStatus: InstanceStatusSummary?
+        public let systemStatus: InstanceStatusSummary?
+
+        public init(_ node: AWSNode) {
+            attachedEbsStatus = node.read("attachedEbsStatus")
+            events = node.list("eventsSet", item: "item")
+            instanceId = node.read("instanceId")
+            instanceStatus = node.read("instanceStatus")
+            systemStatus = node.read("systemStatus")
+        }
+    }
+
+    /// A part of answers. 3 of its 6 members.
+    public struct InstanceStatusEvent: AWSDecodableShape {
+        public let code: String?
+        public let description: String?
+        public let notBefore: Date?
+
+        public init(_ node: AWSNode) {
+            code = node.read("code")
+            description = node.read("description")
+            notBefore = node.read("notBefore")
+        }
+    }
+
+    /// A part of answers. 1 of its 2 members.
+    public struct InstanceStatusSummary: AWSDecodableShape {
+        public let status: String?
+
+        public init(_ node: AWSNode) {
+            status = node.read("status")
         }
     }
 

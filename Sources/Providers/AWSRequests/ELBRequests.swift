@@ -36,6 +36,14 @@ extension ELB {
             next.marker = token
             return next
         }
+
+        public var requiredFields: [AWSRequiredField] {
+            [
+                AWSRequiredField("LoadBalancerDescriptions"),
+                AWSRequiredField("LoadBalancerDescriptions.member.LoadBalancerName"),
+                AWSRequiredField("LoadBalancerDescriptions.member.VPCId"),
+            ]
+        }
     }
 
     /// The answer to DescribeLoadBalancers.
@@ -66,6 +74,14 @@ extension ELB {
 
         public func encode(into fields: inout AWSFields) {
             fields.put("LoadBalancerNames", loadBalancerNames, item: "member")
+        }
+
+        public var requiredFields: [AWSRequiredField] {
+            [
+                AWSRequiredField("TagDescriptions"),
+                AWSRequiredField("TagDescriptions.member.LoadBalancerName"),
+                AWSRequiredField("TagDescriptions.member.Tags.member.Key"),
+            ]
         }
     }
 

@@ -45,6 +45,16 @@ extension ELBv2 {
             fields.put("Tags", tags, item: "member")
             fields.put("Type", type)
         }
+
+        public var requiredFields: [AWSRequiredField] {
+            [
+                AWSRequiredField("LoadBalancers.member.LoadBalancerArn"),
+                AWSRequiredField("LoadBalancers.member.VpcId"),
+                AWSRequiredField("LoadBalancers", unlessDeleting: true),
+                AWSRequiredField("LoadBalancers.member.AvailabilityZones", unlessDeleting: true),
+                AWSRequiredField("LoadBalancers.member.DNSName", unlessDeleting: true),
+            ]
+        }
     }
 
     /// The answer to CreateLoadBalancer.
@@ -88,6 +98,16 @@ extension ELBv2 {
             var next = self
             next.marker = token
             return next
+        }
+
+        public var requiredFields: [AWSRequiredField] {
+            [
+                AWSRequiredField("LoadBalancers"),
+                AWSRequiredField("LoadBalancers.member.LoadBalancerArn"),
+                AWSRequiredField("LoadBalancers.member.VpcId"),
+                AWSRequiredField("LoadBalancers.member.AvailabilityZones", unlessDeleting: true),
+                AWSRequiredField("LoadBalancers.member.DNSName", unlessDeleting: true),
+            ]
         }
     }
 
@@ -266,6 +286,13 @@ extension ELBv2 {
             fields.put("UnhealthyThresholdCount", unhealthyThresholdCount)
             fields.put("VpcId", vpcId)
         }
+
+        public var requiredFields: [AWSRequiredField] {
+            [
+                AWSRequiredField("TargetGroups.member.TargetGroupArn"),
+                AWSRequiredField("TargetGroups", unlessDeleting: true),
+            ]
+        }
     }
 
     /// The answer to CreateTargetGroup.
@@ -309,6 +336,13 @@ extension ELBv2 {
             var next = self
             next.marker = token
             return next
+        }
+
+        public var requiredFields: [AWSRequiredField] {
+            [
+                AWSRequiredField("TargetGroups"),
+                AWSRequiredField("TargetGroups.member.TargetGroupArn"),
+            ]
         }
     }
 
@@ -433,6 +467,16 @@ extension ELBv2 {
         public func encode(into fields: inout AWSFields) {
             fields.put("TargetGroupArn", targetGroupArn)
         }
+
+        public var requiredFields: [AWSRequiredField] {
+            [
+                AWSRequiredField("TargetHealthDescriptions", unlessDeleting: true),
+                AWSRequiredField("TargetHealthDescriptions.member.Target", unlessDeleting: true),
+                AWSRequiredField("TargetHealthDescriptions.member.Target.Id", unlessDeleting: true),
+                AWSRequiredField("TargetHealthDescriptions.member.TargetHealth", unlessDeleting: true),
+                AWSRequiredField("TargetHealthDescriptions.member.TargetHealth.State", unlessDeleting: true),
+            ]
+        }
     }
 
     /// The answer to DescribeTargetHealth.
@@ -518,6 +562,12 @@ extension ELBv2 {
             next.marker = token
             return next
         }
+
+        public var requiredFields: [AWSRequiredField] {
+            [
+                AWSRequiredField("Listeners", unlessDeleting: true),
+            ]
+        }
     }
 
     /// The answer to DescribeListeners.
@@ -596,6 +646,14 @@ extension ELBv2 {
 
         public func encode(into fields: inout AWSFields) {
             fields.put("ResourceArns", resourceArns, item: "member")
+        }
+
+        public var requiredFields: [AWSRequiredField] {
+            [
+                AWSRequiredField("TagDescriptions"),
+                AWSRequiredField("TagDescriptions.member.ResourceArn"),
+                AWSRequiredField("TagDescriptions.member.Tags.member.Key"),
+            ]
         }
     }
 

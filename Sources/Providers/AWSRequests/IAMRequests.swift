@@ -49,6 +49,12 @@ extension IAM {
             fields.put("RoleName", roleName)
             fields.put("Tags", tags, item: "member")
         }
+
+        public var requiredFields: [AWSRequiredField] {
+            [
+                AWSRequiredField("Role.RoleName"),
+            ]
+        }
     }
 
     /// The answer to CreateRole.
@@ -77,6 +83,12 @@ extension IAM {
 
         public func encode(into fields: inout AWSFields) {
             fields.put("RoleName", roleName)
+        }
+
+        public var requiredFields: [AWSRequiredField] {
+            [
+                AWSRequiredField("Role.RoleName"),
+            ]
         }
     }
 
@@ -182,6 +194,12 @@ extension IAM {
         public func encode(into fields: inout AWSFields) {
             fields.put("PolicyName", policyName)
             fields.put("RoleName", roleName)
+        }
+
+        public var requiredFields: [AWSRequiredField] {
+            [
+                AWSRequiredField("PolicyDocument", unlessDeleting: true),
+            ]
         }
     }
 
@@ -291,6 +309,13 @@ extension IAM {
             fields.put("Path", path)
             fields.put("Tags", tags, item: "member")
         }
+
+        public var requiredFields: [AWSRequiredField] {
+            [
+                AWSRequiredField("InstanceProfile.Roles"),
+                AWSRequiredField("InstanceProfile.Roles.member.RoleName"),
+            ]
+        }
     }
 
     /// The answer to CreateInstanceProfile.
@@ -319,6 +344,14 @@ extension IAM {
 
         public func encode(into fields: inout AWSFields) {
             fields.put("InstanceProfileName", instanceProfileName)
+        }
+
+        public var requiredFields: [AWSRequiredField] {
+            [
+                AWSRequiredField("InstanceProfile"),
+                AWSRequiredField("InstanceProfile.Roles"),
+                AWSRequiredField("InstanceProfile.Roles.member.RoleName"),
+            ]
         }
     }
 

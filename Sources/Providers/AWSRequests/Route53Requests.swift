@@ -87,6 +87,14 @@ extension Route53 {
             next.startRecordIdentifier = output.nextRecordIdentifier
             return next
         }
+
+        public var requiredFields: [AWSRequiredField] {
+            [
+                AWSRequiredField("ResourceRecordSets"),
+                AWSRequiredField("ResourceRecordSets.ResourceRecordSet.Name"),
+                AWSRequiredField("ResourceRecordSets.ResourceRecordSet.Type"),
+            ]
+        }
     }
 
     /// The answer to ListResourceRecordSets. 5 of its 6 members.

@@ -58,6 +58,12 @@ extension STS {
         public static var isReadOnly: Bool { true }
 
         public func encode(into fields: inout AWSFields) {}
+
+        public var requiredFields: [AWSRequiredField] {
+            [
+                AWSRequiredField("Account"),
+            ]
+        }
     }
 
     /// The answer to GetCallerIdentity. 2 of its 3 members.

@@ -40,9 +40,10 @@ final class FakeTransport: AWSTransport {
     }
 
     /// Returns an empty success response.
-    static func success<Operation: AWSOperation>(_ operation: Operation.Type) -> AWSHTTPResponse {
+    /// - Parameter fields: the content of an XML response.
+    static func success<Operation: AWSOperation>(_ operation: Operation.Type, fields: String = "") -> AWSHTTPResponse {
         if case .json = Operation.service.wire { return text(200, "{}") }
-        return text(200, "<\(Operation.name)Response/>")
+        return text(200, "<\(Operation.name)Response>\(fields)</\(Operation.name)Response>")
     }
 }
 

@@ -14,9 +14,9 @@ struct AWSSubject: CatalogSubject {
 
     private let account: S3Server
     private let otherAccount: S3Server
-    private let own: MockedCloud
+    let own: MockedCloud
     private let other: MockedCloud
-    private let transport: UnreliableTransport
+    let transport: UnreliableTransport
     /// The resources that the account has without any cluster.
     private let defaults: Set<String>
 
@@ -26,7 +26,9 @@ struct AWSSubject: CatalogSubject {
         try await MockedCloud.withShells(.aws) { own, other in
             let clouds = [own, other].map { shell in
                 MockedCloud(shell, environment: environment(of: account)) { place, environment, context in
-                    try AWSCloud(settings: AWSSettings(environment), region: place.region, transport: transport, context: context) { _ in }
+                    try AWSCloud(
+                        settings: AWSSettings(environment), region: place.region, transport: transport, isForDeletion: place.isForDeletion,
+                        context: context, say: { _ in })
                 }
             }
             try await body(
@@ -46,7 +48,7 @@ struct AWSSubject: CatalogSubject {
         return lists.flatMap { kind, items in items.map { "\(kind)/\($0)" } }.sorted()
     }
 
-    private func owner(of server: S3Server? = nil) throws -> AWSAccount {
+    func owner(of server: S3Server? = nil) throws -> AWSAccount {
         try AWSAccount(settings: try AWSSettings(Self.environment(of: server ?? account, key: "AKIDEXAMPLE")), region: Self.region)
     }
 
@@ -67,7 +69,7 @@ struct AWSSubject: CatalogSubject {
 
     func resources() async throws -> [String] { try await Self.listing(of: account).filter { !defaults.contains($0) } }
 
-    private func instances() async throws -> [(name: String, instance: EC2.Instance)] {
+    func instances() async throws -> [(name: String, instance: EC2.Instance)] {
         let all = try await owner().pages(EC2.DescribeInstancesRequest()).flatMap(\.reservations).flatMap(\.instances)
         return all.filter { $0.state?.name != "terminated" }.map { ($0.tags.first { $0.key == "Name" }?.value ?? "", $0) }
     }
@@ -129,7 +131,7 @@ struct AWSSubject: CatalogSubject {
     }
 
     /// Sets one of the mock's switches (Tests/Mocks/moto_limits/switches.py).
-    private func setSwitch(_ name: String, to value: String, in server: S3Server? = nil) async throws {
+    func setSwitch(_ name: String, to value: String, in server: S3Server? = nil) async throws {
         let aws = try owner(of: server)
         let home = try await aws.send(EC2.DescribeVpcsRequest()).vpcs.filter { $0.isDefault == true }.compactMap(\.vpcId)
         _ = try await aws.send(EC2.CreateTagsRequest(resources: home, tags: [EC2.Tag(key: "double/\(name)", value: value)]))
@@ -142,14 +144,16 @@ struct AWSSubject: CatalogSubject {
     }
 }
 
-/// A transport that refuses one operation, or loses its responses.
-private final class UnreliableTransport: AWSTransport {
+/// A transport that refuses one operation, loses its responses, or changes those of all.
+final class UnreliableTransport: AWSTransport {
+    private let edit = Mutex<(@Sendable (String) -> String)?>(nil)
     private let base = HTTPTransport()
     private let faults = Mutex<(refused: String?, lost: String, count: Int)>((nil, "", 0))
 
     var hasLostAll: Bool { faults.withLock { $0.count == 0 } }
 
     func refuse(_ operation: String?) { faults.withLock { $0.refused = operation } }
+    func editResponses(with change: (@Sendable (String) -> String)?) { edit.withLock { $0 = change } }
     func loseResponses(to operation: String, count: Int) { faults.withLock { ($0.lost, $0.count) = (operation, count) } }
 
     func send(_ message: HTTPMessage, within time: Duration) async throws -> AWSHTTPResponse {
@@ -158,7 +162,10 @@ private final class UnreliableTransport: AWSTransport {
             let body = "<Response><Errors><Error><Code>UnauthorizedOperation</Code><Message>no</Message></Error></Errors></Response>"
             return AWSHTTPResponse(status: 403, body: Array(body.utf8))
         }
-        let response = try await base.send(message, within: time)
+        var response = try await base.send(message, within: time)
+        if response.status == 200, let change = edit.withLock({ $0 }) {
+            response.body = Array(change(String(decoding: response.body, as: UTF8.self)).utf8)
+        }
         let isLost = faults.withLock { faults -> Bool in
             guard faults.count > 0, fields.contains("Action=\(faults.lost)") else { return false }
             faults.count -= 1

@@ -18,7 +18,7 @@ extension Infrastructure {
         let ssh = SSHHosts(cacheFolder: "\(AssetCache().root)/compressed")
         var forInventory: (@Sendable (HostInventory) -> (cloud: any Cloud, hosts: any HostAccess))?
         switch place.provider {
-        case .aws: cloud = try AWSCloud(settings: AWSSettings(), region: place.region, say: say)
+        case .aws: cloud = try AWSCloud(settings: AWSSettings(), region: place.region, isForDeletion: place.isForDeletion, say: say)
         case .hetzner:
             cloud = try HetznerCloud(environment: CommandEnvironment.current.environment, isForDeletion: place.isForDeletion, say: say)
         case .local:

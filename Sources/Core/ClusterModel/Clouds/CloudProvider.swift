@@ -90,6 +90,8 @@ public struct CloudTraits: Sendable {
     public var volumeZoneLabel: String?
     /// Whether on-demand instance types sell out, so that any pool may list others to fall back to.
     public var sellsOutOnDemand = false
+    /// Whether machines come from a public cloud, which may lose one together with its disk.
+    public var rentsMachines = false
     /// Whether the cloud allows so few requests that a keeper must reuse its observations.
     public var limitsRequests = false
     /// The environment variables that may hold the cloud's API token. Empty if the cloud uses none.

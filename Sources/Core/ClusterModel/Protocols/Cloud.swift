@@ -152,6 +152,8 @@ public struct MachineRequest: Sendable {
     public var cloud: CloudSpec?
     /// The user's tags for the machine's pool.
     public var poolTags: [String: String] = [:]
+    /// Whether the machine is requested again with another instance type if this one is sold out.
+    public var hasOtherTypes = false
     /// The proxy for installing packages at the first boot.
     public var proxy: ProxyEnvironment?
 

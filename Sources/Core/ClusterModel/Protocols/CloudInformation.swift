@@ -10,8 +10,21 @@ public protocol CloudAdvice: Sendable {
     func price(of machines: [DesiredMachine]) async throws -> MonthlyPrice?
     /// Returns the name of the image that each machine would get today, for the machines that were created from another one.
     func newerImages(_ cluster: ClusterIdentity, spec: ClusterSpec) async throws -> [String: String]
+    /// Returns what the cloud reports about running machines, such as planned maintenance or failed checks.
+    func notices(about machines: [MachineRecord]) async throws -> [MachineNotice]
     /// Returns the last lines of the machine's console output, oldest first.
     func consoleTail(_ cluster: ClusterIdentity, name: String, lines: Int) async throws -> [String]
+}
+
+/// A reason to replace a machine before it fails.
+public struct MachineNotice: Sendable, Equatable {
+    public let machine: String
+    public let cause: String
+
+    public init(machine: String, cause: String) {
+        self.machine = machine
+        self.cause = cause
+    }
 }
 
 /// Facts about the cloud or the account that `CloudTraits` can't know in advance.

@@ -28,6 +28,7 @@ extension CloudWithDefaults {
     public func warnings(onDeleting cluster: ClusterIdentity) async throws -> [String] { [] }
     public func price(of machines: [DesiredMachine]) async throws -> MonthlyPrice? { nil }
     public func newerImages(_ cluster: ClusterIdentity, spec: ClusterSpec) async throws -> [String: String] { [:] }
+    public func notices(about machines: [MachineRecord]) async throws -> [MachineNotice] { [] }
     public func consoleTail(_ cluster: ClusterIdentity, name: String, lines: Int) async throws -> [String] { [] }
 
     public var sharesAPIAddress: Bool { provider.traits.sharesAPIAddress }

@@ -154,6 +154,7 @@ public struct CloudDriver: Driver {
                     for: design.role, version: design.version ?? spec.kubernetesVersion, sharesAPIAddress: cloud.sharesAPIAddress)
                 : nil, wantedFiles: binaries, markerFiles: notes, cloud: spec.cloud.applying(make))
         request.poolTags = spec.group(design.pool)?.tags ?? [:]
+        request.hasOtherTypes = hasOtherTypes(design, in: spec)
         request.proxy = await context.state().proxy
         let record = try await cloud.createMachine(request)
         if design.host != nil, let own = record.tags[Tag.hostKey] {

@@ -11,8 +11,10 @@ extension Conversion {
         if maximum != nil { (pool.minimum, pool.maximum) = (count, maximum) }
         ledger.record(group.root["metadata.name"], name == group.name ? .carried("pools[].name") : .changed("the pool is called \(name)"))
         ledger.record(group.spec["role"], .carried("pools"))
-        if provider.traits.hasSpotInstances { pool.spot = convertSpot(of: group) }
-        if pool.spot { pool.otherInstanceTypes = convertOtherTypes(of: group, besides: type) }
+        if provider.traits.hasSpotInstances {
+            pool.spot = convertSpot(of: group)
+            pool.otherInstanceTypes = convertOtherTypes(of: group, besides: type)
+        }
         convertType(of: group, to: type, others: pool.otherInstanceTypes ?? [], at: "pools[].instanceType")
         pool.labels = convertLabels(of: group)
         pool.taints = convertTaints(of: group)

@@ -125,6 +125,9 @@ private struct FencedReads: CloudChecks, CloudAdvice, CloudFacts, CloudLookups {
     func newerImages(_ cluster: ClusterIdentity, spec: ClusterSpec) async throws -> [String: String] {
         try await cloud.interruptibleRead { try await base.advice.newerImages(cluster, spec: spec) }
     }
+    func notices(about machines: [MachineRecord]) async throws -> [MachineNotice] {
+        try await cloud.interruptibleRead { try await base.advice.notices(about: machines) }
+    }
     func instanceTypes() async throws -> [InstanceOffer] {
         try await cloud.interruptibleRead { try await base.facts.instanceTypes() }
     }

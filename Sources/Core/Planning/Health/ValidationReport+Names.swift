@@ -22,6 +22,9 @@ extension ValidationReport.Warning {
         case openPorts = "open-ports"
         case lostImage = "lost-image"
         case exposedService = "exposed-service"
+        case localBackups = "local-backups"
+        case noKeeper = "no-keeper"
+        case machineStatus = "machine-status"
 
         public var description: String { rawValue }
     }

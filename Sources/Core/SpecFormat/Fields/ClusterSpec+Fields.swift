@@ -144,7 +144,7 @@ extension PoolSpec {
             "On AWS: spot instances, which are cheaper, but which AWS can reclaim. Default: \(SpecDefaults.spot)."),
         SpecField(
             "otherInstanceTypes", \.otherInstanceTypes, .lines,
-            "A fallback type for a spot pool or on Hetzner, used when the earlier ones are sold out. Must have instanceType's architecture."
+            "On AWS and Hetzner: a fallback type, used when the earlier ones are sold out. Must have instanceType's architecture."
         ),
         SpecField(
             "onDemandFallback", \.onDemandFallback, .flag,

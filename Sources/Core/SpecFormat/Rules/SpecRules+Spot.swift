@@ -30,7 +30,7 @@ extension SpecRules {
         guard let others = pool.otherInstanceTypes, !others.isEmpty else { return }
         let list = path.field("otherInstanceTypes")
         guard pool.spot || cloud.sellsOutOnDemand else {
-            error(list, "only a spot pool has several instance types", "spot: true, or leave them out", related: [path.field("spot")])
+            error(list, "the cloud is \(spec.cloud.provider.rawValue): no instance type sells out", "leave them out", related: [.provider])
             return
         }
         var seen: Set<String> = [pool.instanceType]

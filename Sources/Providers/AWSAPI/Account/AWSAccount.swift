@@ -5,6 +5,8 @@ import Synchronization
 /// An AWS client for one set of credentials and one region. It signs, retries and counts requests to any service.
 public final class AWSAccount: Sendable {
     public let region: String
+    /// See `CloudLocation.isForDeletion`.
+    public let isForDeletion: Bool
     private let settings: AWSSettings
     private let transport: any AWSTransport
     private let context: RunContext
@@ -33,13 +35,14 @@ public final class AWSAccount: Sendable {
     /// - Throws: `.usage` if no region is set or the settings are invalid.
     public init(
         settings: AWSSettings, region: String? = nil, transport: (any AWSTransport)? = nil, context: RunContext = .live,
-        timeout: Duration = AWSAccount.timeout, waiting: RetryHandler? = nil
+        timeout: Duration = AWSAccount.timeout, isForDeletion: Bool = false, waiting: RetryHandler? = nil
     ) throws {
         guard let region = region ?? settings.region else {
             throw SlipwayError(
                 .usage, doing: "talking to AWS", cause: "no region is set", hint: "set $AWS_REGION, or region in the profile")
         }
         self.region = region
+        self.isForDeletion = isForDeletion
         self.settings = settings
         self.context = context
         self.timeout = timeout
@@ -110,7 +113,7 @@ public final class AWSAccount: Sendable {
             do {
                 return try await client.send(
                     message, once: once, willTry: { self.counter.tried(Operation.fullName) },
-                    reading: { Operation.decode(try service.node(of: $0, operation: Operation.name)) })
+                    reading: { try self.decode($0, to: request) })
             } catch var error as AWSError {
                 error.operation = Operation.fullName
                 error.permission = "\(service.signingName):\(Operation.name)"
@@ -135,6 +138,13 @@ public final class AWSAccount: Sendable {
                     hint: "check the endpoint and the network connection", retry: .transient)
             }
         }
+    }
+
+    private func decode<Operation: AWSOperation>(_ response: AWSHTTPResponse, to request: Operation) throws -> Operation.Output {
+        let node = try Operation.service.node(of: response, operation: Operation.name)
+        let needed = request.requiredFields.filter { !(isForDeletion && $0.unlessDeleting) }
+        if let missing = needed.first(where: { !node.has($0) }) { throw missing.error(in: Operation.fullName) }
+        return Operation.decode(node)
     }
 
     /// Returns all pages of a response.

@@ -11,9 +11,12 @@ public protocol AWSOperation: Sendable {
     /// Encodes the parameters that aren't part of the URL.
     func encode(into fields: inout AWSFields)
     static func decode(_ node: AWSNode) -> Output
+    /// The fields without which the response would be misread, for example as an empty list.
+    var requiredFields: [AWSRequiredField] { get }
 }
 
 extension AWSOperation {
+    public var requiredFields: [AWSRequiredField] { [] }
     public var target: AWSTarget { AWSTarget("POST", path: "/", query: []) }
     /// The service and operation name, such as `EC2.RunInstances`.
     public static var fullName: String { "\(service.name).\(name)" }

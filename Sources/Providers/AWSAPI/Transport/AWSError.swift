@@ -129,7 +129,8 @@ public struct AWSError: Error, Sendable, Equatable, CustomStringConvertible {
         case "TagLimitExceeded": "AWS allows 50 tags per resource: remove some of your own"
         case _ where code.hasSuffix("LimitExceeded") && !RetryTable.isThrottling(self):
             "the account's quota is used up: ask for more in Service Quotas, or remove something"
-        case "InsufficientInstanceCapacity": "the zone has no room for this instance type now: try later, another type or another zone"
+        case "InsufficientInstanceCapacity":
+            "the zone has no room for this instance type now: try later, another type or another zone; a pool can list otherInstanceTypes"
         default: TransientErrorRule.of(self).map { "\($0.reason)" }
         }
     }

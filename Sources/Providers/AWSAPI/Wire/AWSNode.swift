@@ -1,8 +1,8 @@
 import ClusterModel
 public import Foundation
 
-/// A node in an XML or JSON response. Missing or mistyped members read as nil, because services change their responses freely. Callers
-/// decide which members are required.
+/// A node in an XML or JSON response. Missing or mistyped members read as nil, because services change their responses freely. Each
+/// operation lists its `requiredFields`.
 public struct AWSNode: Sendable {
     private enum Content: Sendable {
         case xml(XMLElement)
@@ -44,6 +44,23 @@ public struct AWSNode: Sendable {
     public func percentDecoded(_ name: String) -> String? {
         let text: String? = read(name)
         return text.map { $0.removingPercentEncoding ?? $0 }
+    }
+
+    func has(_ field: AWSRequiredField) -> Bool {
+        var names = field.path.split(separator: ".").map(String.init)
+        guard let last = names.popLast() else { return true }
+        let parents = names.reduce([self]) { nodes, name in nodes.flatMap { $0.children(name) } }
+        return parents.allSatisfy { $0.child(last) != nil }
+    }
+
+    /// Returns the members with this name. A JSON array counts as its elements.
+    private func children(_ name: String) -> [AWSNode] {
+        switch content {
+        case .xml(let element): return element.all(name).map { AWSNode($0) }
+        case .json(let value):
+            if case .array(let elements) = value[name] { return elements.map { AWSNode($0) } }
+            return child(name).map { [$0] } ?? []
+        }
     }
 
     // MARK: Scalars

@@ -66,6 +66,7 @@ extension CloudTraits {
             // A rule works whatever its description says. Rules that others added are left alone.
             return observed == nil || (desired == nil && observed != AWSNetworkPart.foreignRule)
         }, title: "AWS", hasAccounts: true, hasPoolLaunchSettings: true, hasSubnetTopology: true, metadataAddress: "169.254.169.254",
+        sellsOutOnDemand: true, rentsMachines: true,
         outdatedNetworkParts: [
             AWSNetworkPart.outdatedPolicies: Reason("IAM policies of the machines", old: "another release's", new: "this release's")
         ])

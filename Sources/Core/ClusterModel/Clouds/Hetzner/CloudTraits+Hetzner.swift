@@ -8,5 +8,6 @@ extension CloudTraits {
         machinesHaveRoles: false, isCheckedInPreview: true, cloudController: "hcloud", accessWarning: nil,
         changesNetworkPart: { _, _, _ in true }, title: "Hetzner Cloud", metadataAddress: "169.254.169.254", proxiesAPILocally: true,
         hasReplaceableAddress: true, hasPrivateInterface: true, volumeZoneLabel: "csi.hetzner.cloud/location", sellsOutOnDemand: true,
+        rentsMachines: true,
         limitsRequests: true, credentialVariables: ["HCLOUD_TOKEN"])
 }

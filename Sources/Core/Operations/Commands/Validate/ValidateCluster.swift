@@ -47,7 +47,7 @@ public struct ValidateCluster: Sendable {
         let clients = ClusterClients(try context.infrastructure(place), secrets: secrets, run: context.run)
         return try await clients.closing {
             var observation = try await clients.observe(state, .health)
-            let probes = try await Prober(clients: clients, run: context.run).probe(state, observation: observation)
+            let (probes, notices) = try await probe(state, observation: observation, with: clients)
             let rules = ProbeRules(
                 state: state, probes: probes, nodes: observation.cluster.nodes, pods: observation.cluster.workload?.pods ?? [])
             if rules.hasNetworkFault { observation.cluster.names = nil }
@@ -79,6 +79,7 @@ public struct ValidateCluster: Sendable {
             report.warnings += try await LastingWarnings(
                 state: state, spec: desired.spec, secrets: known, conditions: observation.cloud.hostConditions, context: context
             ).all()
+            report.warnings += notices
             if state.hasLostSecrets(secrets) {
                 // Only the cloud can be queried without secrets. The other conditions would report outages that don't exist.
                 report.conditions.removeAll { ![.network, .machines].contains($0.name) }
@@ -111,6 +112,18 @@ public struct ValidateCluster: Sendable {
             }
             report = (isStrict ? report.strict : report).grouped(state: state, observation: observation)
             return Inspection(report: report, state: state, observation: observation)
+        }
+    }
+
+    private func probe(_ state: ClusterState, observation: Observation, with clients: ClusterClients) async throws -> (
+        Probes, [ValidationReport.Warning]
+    ) {
+        try await withChildTasks { tasks in
+            let notices = tasks.start {
+                try await CloudNotices(cloud: clients.infrastructure.cloud, state: state).warnings(on: observation.cloud)
+            }
+            let probes = try await Prober(clients: clients, run: context.run).probe(state, observation: observation)
+            return (probes, try await notices.value)
         }
     }
 
