@@ -1,6 +1,7 @@
 import AWSAPI
 import ArgumentParser
 import ClusterModel
+import Foundation
 import HostFiles
 import Planning
 import SpecFormat
@@ -26,13 +27,30 @@ struct InitCommand: AsyncParsableCommand {
     @Option(help: ArgumentHelp("Comma-separated hosts of the control plane.", valueName: "host,...")) var hosts: String?
     @Option(help: ArgumentHelp("The file to write, or - for standard output.", valueName: "file"), completion: .file())
     var out = "cluster.yaml"
+    @Option(help: ArgumentHelp("The state store (or $SLIPWAY_STATE). If it is a bucket, etcd's snapshots go there too.", valueName: "url"))
+    var state: String?
 
     private var spec: StarterSpec {
         var spec = StarterSpec(name: name, provider: cloud?.provider ?? .byDefault)
         spec.access = access?.list ?? []
         spec.hosts = hosts?.list ?? []
         spec.zones = zones?.list ?? chosenRegion.flatMap(spec.zones(in:)) ?? spec.zones
+        spec.bucket = bucket
         return spec
+    }
+
+    private var bucket: StarterSpec.Bucket? {
+        guard let folder = UserPaths.current.chosenStore(state).flatMap({ try? S3Folder($0) }),
+            let settings = try? AWSSettings(CommandEnvironment.current.environment)
+        else { return nil }
+        guard let endpoint = try? settings.endpoint(of: "s3") else {
+            return StarterSpec.Bucket(folder: folder, region: settings.region, endpoint: nil)
+        }
+        // Machines can't reach this computer's loopback address, and their uploads can't use an endpoint with a path.
+        let host = endpoint.host ?? ""
+        guard !["localhost", "::1"].contains(host), !host.hasPrefix("127."), ["", "/"].contains(endpoint.path) else { return nil }
+        let text = endpoint.absoluteString
+        return StarterSpec.Bucket(folder: folder, region: settings.region, endpoint: text.hasSuffix("/") ? String(text.dropLast()) : text)
     }
 
     private var chosenRegion: String? { region ?? (try? AWSSettings(CommandEnvironment.current.environment))?.region }
@@ -60,6 +78,8 @@ struct InitCommand: AsyncParsableCommand {
         let file = out.hasPrefix("-") ? "./\(out)" : out
         let consent = cluster.fieldsOpenToWorld.isEmpty ? [] : ["--open-to-world"]
         console.say("wrote \(out); \(edit): \(slipway: "apply -f \(file) \(words: consent)")")
+        guard spec.needsBackupLogin else { return }
+        console.say("afterwards, let the machines upload snapshots: \(slipway: "login backups \(name) --access-key-id ID --yes")")
     }
 
     private func write(_ bytes: [UInt8]) throws {

@@ -13,7 +13,38 @@ struct LastingWarnings {
     let conditions: [String: HostCondition]?
     let context: OperationContext
 
-    func all() async throws -> [ValidationReport.Warning] { removedHosts + openPorts + (try await lostImages()) }
+    func all() async throws -> [ValidationReport.Warning] {
+        let common = removedHosts + openPorts + (try await lostImages())
+        guard spec.cloud.provider.traits.rentsMachines else { return common }
+        return common + (try await localBackups()) + (await missingKeeper())
+    }
+
+    private func localBackups() async throws -> [Warning] {
+        // `validate` has another warning for backups in the store that are too old.
+        guard spec.backups?.store == nil, try await BackupStore(state.name, in: context.store).records(uid: state.uid).isEmpty else {
+            return []
+        }
+        let settings = spec.cloud.provider.traits.machinesHaveRoles ? "backups.store" : "backups.store and backups.endpoint"
+        return [
+            Warning(
+                name: .localBackups, address: Address(.cluster, state.name),
+                cause: "etcd's only backups are on the control plane's own disks, and would be lost with its machines",
+                remedy: "set \(settings) in the spec, or run this on a timer: \(slipway: "backup cluster \(state.name)")")
+        ]
+    }
+
+    private func missingKeeper() async -> [Warning] {
+        guard spec.keeper == nil, spec.pools.contains(where: { $0.largestSize > 0 && $0.repair != false }) else { return [] }
+        // A keeper that has gone silent fails a condition of its own.
+        let status = await KeeperFiles(state.name, in: context.store).status(uid: state.uid)
+        guard status?.ifApplicable(state, at: context.run.now()) == nil else { return [] }
+        return [
+            Warning(
+                name: .noKeeper, address: Address(.cluster, state.name), cause: "no keeper runs, so nothing would replace a dead worker",
+                remedy: "set keeper in the spec, or keep this running on another host: \(slipway: "serve \(state.name) --yes"); "
+                    + "to do without, give each pool repair: false")
+        ]
+    }
 
     private var removedHosts: [Warning] {
         state.removedHosts.compactMap { record in

@@ -103,12 +103,18 @@ extension OperationContext {
                 if yes { try await open.cloud.checks.prepare() }
             }
             if yes { try await Admission(self).takeOverIfRecovering(try await open.session.known(), in: open.cloud) }
-            return try await work(PreparedCommand(run, towards: desired, target: target, open: open, isPreview: !yes))
+            let prepared = try await PreparedCommand(run, towards: desired, target: target, open: open, isPreview: !yes)
+            let result = try await work(prepared)
+            // A run reports them itself, because its steps may resolve some.
+            if !yes, command.appliesSpec {
+                try await Verification(open: open, command: command, desired: desired, drain: run.drain)
+                    .reportLastingWarnings(seen: prepared.command.first.seen)
+            }
+            return result
         }
     }
 
     private func previewResult(of prepared: PreparedCommand, run: PlanRun, stored: ClusterState) async throws -> OperationResult {
-        let open = prepared.planner.open
         let desired = prepared.planner.desired
         let seen = prepared.command.first.seen
         var result = OperationResult(plan: prepared.shown, report: nil)
@@ -118,7 +124,6 @@ extension OperationContext {
         var differs = current.awaitsRoll
         if run.command.appliesSpec {
             differs = current.showing(desired).awaitsRoll
-            try await Verification(open: open, command: run.command, desired: desired, drain: run.drain).reportLastingWarnings(seen: seen)
         } else if !differs {
             differs = try await PendingWork(self).isUnapplied(stored)
         }
