@@ -34,6 +34,7 @@ import Testing
 
     @Test(arguments: [
         ("aws", ["AWS_REGION": "eu-west-1"], "store: s3://ours/slipway/etcd_snapshots\n  # A keeper"),
+        ("aws", ["AWS_REGION": "us-east-1", "AWS_ENDPOINT_URL_S3": "https://s3.us-east-1.amazonaws.com"], "etcd_snapshots\n  # A keeper"),
         ("hetzner", ["AWS_REGION": "eu-west-1"], "endpoint: https://s3.eu-west-1.amazonaws.com\n    region: eu-west-1\n"),
         ("hetzner", ["AWS_ENDPOINT_URL_S3": "https://s3.example.com/"], "endpoint: https://s3.example.com\n"),
         ("hetzner", ["AWS_ENDPOINT_URL_S3": "http://127.0.0.1:9000"], "  # backups:\n"),
@@ -53,8 +54,10 @@ import Testing
         try await Shell.with { original in
             var shell = original
             shell.environment["AWS_REGION"] = "eu-west-1"
-            let text = await shell.run("init", "--cloud", "aws", "--region", "us-east-1", "--state", "s3://ours", "--out", "-").output
-            #expect(text.contains("  # backups:\n") && !text.contains("etcd_snapshots"), "\(text)")
+            let run = await shell.run("init", "--cloud", "aws", "--region", "us-east-1", "--state", "s3://ours", "--out", "-")
+            #expect(run.output.contains("  # backups:\n") && !run.output.contains("s3://ours"), "\(run)")
+            #expect(run.messages.contains("eu-west-1"), "\(run)")
+            #expect(await shell.run("init", "--cloud", "aws", "--state", "s3://ours//p", "--out", "-").code == 64)
         }
     }
 }

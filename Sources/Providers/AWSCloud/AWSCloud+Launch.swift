@@ -52,6 +52,7 @@ extension AWSCloud {
         } catch let error as AWSError where request.hasOtherTypes && Self.shortageCodes.contains(error.code) {
             var refusal = error.error(doing: "creating the machine")
             refusal.lacksCapacity = true
+            if error.code != "VcpuLimitExceeded" { refusal.hint = "try again later, or give the pool more types or other zones" }
             throw refusal
         }
     }

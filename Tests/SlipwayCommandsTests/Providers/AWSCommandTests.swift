@@ -11,8 +11,11 @@ struct AWSCommandTests {
     @Test func onDemandPoolFallsBackToAnotherType() async throws {
         try await AWSSubject.with { subject in
             try #require(try await subject.create().code == 0)
-            try await subject.setSwitch("sold-out", to: "t3.medium")
+            try await subject.setSwitch("sold-out", to: "t3.medium t3.large")
             try await subject.own.run("set cluster demo pools.nodes.count=2 pools.nodes.otherInstanceTypes=[t3.large]")
+            let failure = try await subject.slipway(["update", "cluster", "demo", "--yes"])
+            #expect(failure.code != 0 && unwrapped(failure.text).contains("give the pool more types"), "\(failure.text)")
+            try await subject.setSwitch("sold-out", to: "t3.medium")
             try await subject.own.run("update cluster demo --yes")
             #expect(try await subject.machines().values.count { $0 == "t3.large us-east-1a running" } == 1)
             try await subject.own.run("validate cluster demo")

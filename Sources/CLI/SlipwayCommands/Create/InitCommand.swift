@@ -1,7 +1,6 @@
 import AWSAPI
 import ArgumentParser
 import ClusterModel
-import Foundation
 import HostFiles
 import Planning
 import SpecFormat
@@ -35,22 +34,15 @@ struct InitCommand: AsyncParsableCommand {
         spec.access = access?.list ?? []
         spec.hosts = hosts?.list ?? []
         spec.zones = zones?.list ?? chosenRegion.flatMap(spec.zones(in:)) ?? spec.zones
-        spec.bucket = bucket
         return spec
     }
 
-    private var bucket: StarterSpec.Bucket? {
-        guard let folder = UserPaths.current.chosenStore(state).flatMap({ try? S3Folder($0) }),
-            let settings = try? AWSSettings(CommandEnvironment.current.environment)
-        else { return nil }
-        guard let endpoint = try? settings.endpoint(of: "s3") else {
-            return StarterSpec.Bucket(folder: folder, region: settings.region, endpoint: nil)
-        }
-        // Machines can't reach this computer's loopback address, and their uploads can't use an endpoint with a path.
-        let host = endpoint.host ?? ""
-        guard !["localhost", "::1"].contains(host), !host.hasPrefix("127."), ["", "/"].contains(endpoint.path) else { return nil }
-        let text = endpoint.absoluteString
-        return StarterSpec.Bucket(folder: folder, region: settings.region, endpoint: text.hasSuffix("/") ? String(text.dropLast()) : text)
+    /// Returns the bucket of the state store, or nil if the store is a folder.
+    private func bucket() throws -> StarterSpec.Bucket? {
+        _ = try UserPaths.current.store(state)
+        guard let folder = UserPaths.current.chosenStore(state).flatMap({ try? S3Folder($0) }) else { return nil }
+        let settings = try AWSSettings(CommandEnvironment.current.environment)
+        return StarterSpec.Bucket(folder: folder, region: settings.region, endpoint: try settings.endpoint(of: "s3"))
     }
 
     private var chosenRegion: String? { region ?? (try? AWSSettings(CommandEnvironment.current.environment))?.region }
@@ -70,8 +62,11 @@ struct InitCommand: AsyncParsableCommand {
 
     func run() async throws {
         let console = Console.current
+        var spec = spec
+        spec.bucket = try bucket()
         let cluster = try spec.sample()
         try EvenControlPlane.check(cluster, existing: 0)
+        if let problem = spec.bucketProblem { console.say("the spec sends no backups to the state store's bucket, because \(problem)") }
         guard out != "-" else { return console.printUnfiltered(spec.text) }
         try write(Array(spec.text.utf8))
         let edit = spec.missingField.map { "fill in \($0), then" } ?? "next"

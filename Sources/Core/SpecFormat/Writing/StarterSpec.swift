@@ -13,22 +13,8 @@ public struct StarterSpec: Sendable {
         var zonesInRegion: (@Sendable (String) -> [String]?)?
     }
 
-    /// The bucket of the user's state store.
-    public struct Bucket: Sendable {
-        let folder: S3Folder
-        let region: String?
-        /// Nil for Amazon S3.
-        let endpoint: String?
-
-        public init(folder: S3Folder, region: String?, endpoint: String?) {
-            self.folder = folder
-            self.region = region
-            self.endpoint = endpoint
-        }
-    }
-
-    private let name: String
-    private let provider: CloudProvider
+    let name: String
+    let provider: CloudProvider
     /// The ranges that may reach the API and SSH.
     public var access: [String] = []
     /// The hosts of the control plane.
@@ -72,48 +58,6 @@ public struct StarterSpec: Sendable {
 
             """
         return head + accessText + (needsHosts ? hostsText : machinesText) + backupsText + keeperText
-    }
-
-    /// The settings that send snapshots to the store's bucket, or nil if the machines can't use it.
-    private var backups: [(field: String, value: String)]? {
-        guard let bucket, !provider.traits.sharesHost else { return nil }
-        // Machines may delete what they upload, so they get a folder of their own. No cluster's name has an underscore.
-        let store = [(field: "store", value: "\(bucket.folder.url)/etcd_snapshots")]
-        if let endpoint = bucket.endpoint { return store + [("endpoint", endpoint)] + (bucket.region.map { [("region", $0)] } ?? []) }
-        guard let region = bucket.region else { return nil }
-        // With their role, machines upload only within their own region.
-        if provider.traits.machinesHaveRoles { return zones.allSatisfy { $0.hasPrefix(region) } ? store : nil }
-        return store + [("endpoint", "https://s3.\(region).\(AWSPartition(assumedFor: region).domain)"), ("region", region)]
-    }
-
-    /// Whether the machines need an access key to upload their snapshots.
-    public var needsBackupLogin: Bool { backups?.contains { $0.field == "endpoint" } == true }
-
-    private var backupsText: String {
-        guard let backups else {
-            guard provider.traits.rentsMachines else { return "" }
-            let endpoint = provider.traits.machinesHaveRoles ? "" : "  #   endpoint: https://s3.example.com\n"
-            return """
-                  # Without a bucket, etcd's snapshots are lost with the control plane's machines.
-                  # backups:
-                  #   store: s3://BUCKET/PREFIX
-
-                """ + endpoint
-        }
-        let login = needsBackupLogin ? "  # The machines need an access key: slipway login backups \(name) --access-key-id ID --yes\n" : ""
-        return "  # etcd's snapshots are uploaded, so that they outlive the machines.\n\(login)  backups:\n"
-            + backups.map { "    \($0.field): \(YAMLText.scalar($0.value))\n" }.joined()
-    }
-
-    private var keeperText: String {
-        guard provider.traits.rentsMachines else { return "" }
-        let key = provider.traits.machinesHaveRoles ? "  #   kmsKey: arn:aws:kms:REGION:ACCOUNT:key/ID\n" : ""
-        return """
-              # A keeper on the control plane replaces dead workers. It needs a state store in a bucket.
-              # keeper:
-              #   store: \(bucket?.folder.url ?? "s3://BUCKET/PREFIX")
-
-            """ + key
     }
 
     private var accessText: String {
