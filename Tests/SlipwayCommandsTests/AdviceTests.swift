@@ -306,6 +306,7 @@ import Testing
         "it needs real machines, and EvidenceTests follows it": ["then remove that object by its key"],
         "it is the last resort for a webhook, which EvidenceTests also deletes": ["or delete its configuration with kubectl"],
         "it needs a real API server, and the histories of RigTests follow it": ["remove its custom resources"],
+        "AWSCommandTests follows it": [#"--machine \(notice.machine) --yes"#],
         "HetznerCommandTests follows it": ["--delete-volumes --yes"],
         "DeadHostTests follows it": [", so then restore it from", "your hands: slipway rotate cluster"],
         "it is a precaution, and DeadHostTests rotates the keys of such a cluster": [

@@ -43,7 +43,8 @@ import Testing
         try await Shell.with { original in
             var shell = original
             shell.environment.merge(environment) { $1 }
-            let arguments = ["init", "--cloud", cloud, "--access", "203.0.113.7/32", "--state", "s3://ours/slipway", "--out", "-"]
+            shell.environment["SLIPWAY_STATE"] = "s3://ours/slipway"
+            let arguments = ["init", "--cloud", cloud, "--access", "203.0.113.7/32", "--out", "-"]
             let text = await shell.run(arguments).output
             #expect(text.replacing("\"", with: "").contains(expected) && text.contains("  # keeper:\n"), "\(text)")
             #expect(await shell.run("validate", "spec", "-f", "-", input: text).code == 0)
@@ -54,10 +55,12 @@ import Testing
         try await Shell.with { original in
             var shell = original
             shell.environment["AWS_REGION"] = "eu-west-1"
-            let run = await shell.run("init", "--cloud", "aws", "--region", "us-east-1", "--state", "s3://ours", "--out", "-")
+            shell.environment["SLIPWAY_STATE"] = "s3://ours"
+            let run = await shell.run("init", "--cloud", "aws", "--region", "us-east-1", "--out", "-")
             #expect(run.output.contains("  # backups:\n") && !run.output.contains("s3://ours"), "\(run)")
             #expect(run.messages.contains("eu-west-1"), "\(run)")
-            #expect(await shell.run("init", "--cloud", "aws", "--state", "s3://ours//p", "--out", "-").code == 64)
+            shell.environment["SLIPWAY_STATE"] = "s3://ours//p"
+            #expect(await shell.run("init", "--cloud", "aws", "--out", "-").messages.contains("sends no backups"))
         }
     }
 }

@@ -41,7 +41,10 @@ struct RequestFailure: Error {
         case let error as HTTPClientError: return RequestFailure(url, error.shortDescription, .transient)
         case let error as NIOConnectionError where error.connectionErrors.isEmpty:
             return RequestFailure(url, "the name \(error.host) cannot be resolved", .transient)
-        case let error as NIOConnectionError: return try of(error.connectionErrors[0].error, url: url)
+        case let error as NIOConnectionError:
+            // The host may be a proxy's.
+            let failure = try of(error.connectionErrors[0].error, url: url)
+            return RequestFailure(url, "connecting to \(error.host):\(error.port): \(failure.cause)", failure.retry)
         case let error as IOError: return RequestFailure(url, SystemErrorText.text(errno: error.errnoCode), .transient)
         default:
             return tlsProblem(in: "\(error)").map { RequestFailure(url, $0, .permanent) } ?? RequestFailure(url, "\(error)", .transient)

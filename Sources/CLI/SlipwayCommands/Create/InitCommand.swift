@@ -10,7 +10,7 @@ struct InitCommand: AsyncParsableCommand {
         commandName: "init", abstract: "Write a short spec for a new cluster.",
         usage: "slipway init [<name>] [--cloud <cloud>] [options]",
         discussion: """
-            Writes only the file, and never overwrites one.
+            Writes only the file, and never overwrites one. If $SLIPWAY_STATE is a bucket, the spec sends backups there.
 
             Examples:
               slipway init
@@ -26,8 +26,6 @@ struct InitCommand: AsyncParsableCommand {
     @Option(help: ArgumentHelp("Comma-separated hosts of the control plane.", valueName: "host,...")) var hosts: String?
     @Option(help: ArgumentHelp("The file to write, or - for standard output.", valueName: "file"), completion: .file())
     var out = "cluster.yaml"
-    @Option(help: ArgumentHelp("The state store (or $SLIPWAY_STATE). If it is a bucket, etcd's snapshots go there too.", valueName: "url"))
-    var state: String?
 
     private var spec: StarterSpec {
         var spec = StarterSpec(name: name, provider: cloud?.provider ?? .byDefault)
@@ -39,8 +37,8 @@ struct InitCommand: AsyncParsableCommand {
 
     /// Returns the bucket of the state store, or nil if the store is a folder.
     private func bucket() throws -> StarterSpec.Bucket? {
-        _ = try UserPaths.current.store(state)
-        guard let folder = UserPaths.current.chosenStore(state).flatMap({ try? S3Folder($0) }) else { return nil }
+        _ = try UserPaths.current.store(nil)
+        guard let folder = UserPaths.current.chosenStore(nil).flatMap({ try? S3Folder($0) }) else { return nil }
         let settings = try AWSSettings(CommandEnvironment.current.environment)
         return StarterSpec.Bucket(folder: folder, region: settings.region, endpoint: try settings.endpoint(of: "s3"))
     }
@@ -63,7 +61,11 @@ struct InitCommand: AsyncParsableCommand {
     func run() async throws {
         let console = Console.current
         var spec = spec
-        spec.bucket = try bucket()
+        do {
+            spec.bucket = try bucket()
+        } catch let error as SlipwayError {
+            console.say("the spec sends no backups to the state store: \(error.cause)")
+        }
         let cluster = try spec.sample()
         try EvenControlPlane.check(cluster, existing: 0)
         if let problem = spec.bucketProblem { console.say("the spec sends no backups to the state store's bucket, because \(problem)") }

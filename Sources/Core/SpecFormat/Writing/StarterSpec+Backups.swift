@@ -52,7 +52,7 @@ extension StarterSpec {
             "  store: \(YAMLText.scalar("\(bucket.folder.url)/etcd_snapshots"))",
         ]
         if let endpoint = backupEndpoint {
-            lines.append("  # The machines need an access key: slipway login backups \(name) --access-key-id ID --yes")
+            lines.append("  # The machines need an access key: slipway login backups --help")
             lines.append("  endpoint: \(YAMLText.scalar(endpoint))")
             if let region = bucket.region { lines.append("  region: \(YAMLText.scalar(region))") }
         }

@@ -13,7 +13,7 @@ public struct StarterSpec: Sendable {
         var zonesInRegion: (@Sendable (String) -> [String]?)?
     }
 
-    let name: String
+    private let name: String
     let provider: CloudProvider
     /// The ranges that may reach the API and SSH.
     public var access: [String] = []
