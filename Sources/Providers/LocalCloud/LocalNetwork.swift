@@ -74,7 +74,7 @@ struct LocalNetwork: Sendable {
         }
         if try await Self.link(names.uplink, in: space) == nil {
             // The link may be left over from an earlier namespace that is still being removed.
-            if try await Self.link(names.hostLink) != nil { try await removeHostLink() }
+            if try await Self.link(names.hostLink) != nil { try await Self.removeLink(names.hostLink) }
             try await Tool.output(
                 "ip",
                 [
@@ -156,24 +156,22 @@ struct LocalNetwork: Sendable {
     func disconnect(_ machine: MachineFile) async throws {
         let port = names.port(of: machine.address, in: addresses.cidr)
         if Self.namespaceExists(names.namespace), try await Self.link(port, in: names.namespace) != nil {
-            try await Tool.output("ip", ["-n", names.namespace, "link", "del", port], doing: "disconnecting the machine")
+            try await Self.removeLink(port, in: names.namespace)
         }
         try await Self.removeNamespace(names.machine(machine.name))
     }
 
     /// Removes the host's link and the cluster's namespace. Needs no record.
     static func takeDown(_ names: LocalNames) async throws {
-        if try await link(names.hostLink) != nil { try await removeHostLink(names) }
+        if try await link(names.hostLink) != nil { try await removeLink(names.hostLink) }
         try await removeNamespace(names.namespace)
     }
 
-    private func removeHostLink() async throws { try await Self.removeHostLink(names) }
-
-    private static func removeHostLink(_ names: LocalNames) async throws {
-        let outcome = try await Tool.attempt("ip", ["link", "del", names.hostLink])
-        // The link also disappears by itself when its peer's namespace is removed.
-        guard !outcome.succeeded, try await link(names.hostLink) != nil else { return }
-        throw SlipwayError(.failed, doing: "removing the link \(names.hostLink)", cause: outcome.errorSummary, retry: .transient)
+    static func removeLink(_ name: String, in namespace: String? = nil) async throws {
+        let outcome = try await Tool.attempt("ip", (namespace.map { ["-n", $0] } ?? []) + ["link", "del", name])
+        // The link also disappears by itself, some time after its peer's namespace was removed.
+        guard !outcome.succeeded, try await link(name, in: namespace) != nil else { return }
+        throw SlipwayError(.failed, doing: "removing the link \(name)", cause: outcome.errorSummary, retry: .transient)
     }
 
     // MARK: Namespaces
