@@ -15,9 +15,8 @@ extension NetworkBuilder {
         let hasRoom = try fit(obsolete + desired.permitted + desired.nodePermissions, extended: extended)
         if !hasRoom { try await cloud.revoke(obsolete, from: name) }
         // Rewrite the existing policies first. Older releases wrote longer ones.
-        for permission in desired.permitted.filter(found.permitted.contains) + desired.permitted.filter({ !found.permitted.contains($0) }) {
-            try await write(try extended[permission] ?? document(for: permission), for: permission, to: name)
-        }
+        let ordered = desired.permitted.filter(found.permitted.contains) + desired.permitted.filter { !found.permitted.contains($0) }
+        try await grant(ordered, extended: extended, to: name)
         if hasRoom { try await cloud.revoke(obsolete, from: name) }
         // Write the tags last, because they mark the change as complete. Without a new fingerprint, the policies stay outdated.
         var marks = [AWSTags.permissions: desired.permitted.joined(separator: " ")]
@@ -28,17 +27,22 @@ extension NetworkBuilder {
         _ = try await aws.send(IAM.TagInstanceProfileRequest(instanceProfileName: name, tags: AWSTags.iam(marks)))
     }
 
-    func document(for permission: String) throws -> String {
+    private func document(for permission: String) throws -> String {
         try RolePermissions.document(for: permission, cluster: request.cluster, region: aws.region)
     }
 
-    func write(_ document: String, for permission: String, to role: String) async throws {
-        _ = try await aws.send(
-            IAM.PutRolePolicyRequest(policyDocument: document, policyName: RolePermissions.name(permission), roleName: role))
+    /// Adds Slipway's inline policy for each permission to a role.
+    func grant(_ permissions: [String], extended: [String: String] = [:], to role: String) async throws {
+        for permission in permissions {
+            let policy = try extended[permission] ?? document(for: permission)
+            _ = try await aws.send(
+                IAM.PutRolePolicyRequest(policyDocument: policy, policyName: RolePermissions.name(permission), roleName: role))
+        }
     }
 
     private func fit(_ permissions: [String], extended: [String: String]) throws -> Bool {
-        try permissions.map { try (extended[$0] ?? document(for: $0)).count }.reduce(0, +) <= RolePermissions.sizeLimit
+        try RolePermissions.size(of: permissions, extended: extended, cluster: request.cluster, region: aws.region)
+            <= RolePermissions.sizeLimit
     }
 
     /// Returns, by add-on, this release's policy together with the statements that only the installed one has. The add-on may still be

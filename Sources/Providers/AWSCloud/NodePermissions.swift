@@ -12,7 +12,7 @@ extension NetworkBuilder {
             guard recorded != TrackedList(wanted) || found.hasOutdatedPolicies && !wanted.isEmpty else { continue }
             try await write(recorded.transitioning(to: wanted), as: AWSTags.nodePermissions, on: name)
             try await cloud.revoke(recorded.items.filter { !wanted.contains($0) }, from: name)
-            for permission in wanted { try await write(try document(for: permission), for: permission, to: name) }
+            try await grant(wanted, to: name)
             try await write(TrackedList(wanted), as: AWSTags.nodePermissions, on: name)
         }
     }

@@ -53,8 +53,9 @@ enum RolePermissions {
     static let sizeLimit = 10_240
 
     /// Returns the total size of the permissions' policies.
-    static func size(of permissions: [String], cluster: ClusterIdentity, region: String) throws -> Int {
-        try permissions.map { try document(for: $0, cluster: cluster, region: region).count }.reduce(0, +)
+    /// - Parameter extended: documents to count in place of this release's, by permission.
+    static func size(of permissions: [String], extended: [String: String] = [:], cluster: ClusterIdentity, region: String) throws -> Int {
+        try permissions.map { try (extended[$0] ?? document(for: $0, cluster: cluster, region: region)).count }.reduce(0, +)
     }
 
     private static func statements(_ addon: String, cluster: ClusterIdentity, region: String, arn: String) -> [JSONValue] {
