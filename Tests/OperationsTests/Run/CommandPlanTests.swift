@@ -244,6 +244,7 @@ import Testing
     @Test(arguments: [Action.Name.connect, .admitNode]) func brokenWorkerOfAStoppedClusterIsNotAwaited(step: Action.Name) async throws {
         try await Self.created.copy { harness in
             try await stop(harness)
+            harness.clock.slowDown()
             harness.events.watch { [simulator = harness.simulator] event in
                 guard event.kind == .stepStarted, event.action == step, event.address?.machine == Harness.worker else { return }
                 simulator.machine(Harness.worker) { machine in
@@ -259,8 +260,7 @@ import Testing
             let end = try #require(events[failure...].firstIndex { $0.kind == .runFinished })
             let lastOther = try #require(events[..<end].last { $0.kind == .stepDone })
             #expect(events[failure].message.contains("after the rest of the cluster"))
-            // The shortest timeout that these steps have of their own.
-            #expect(events[failure].time.timeIntervalSince(lastOther.time) < 120)
+            #expect(events[failure].time.timeIntervalSince(lastOther.time) < 35)
         }
     }
 
