@@ -556,6 +556,7 @@ import Testing
             newer.machines[name]?.version = Fixtures.version
             newer.machines[name]?.design.replaces = "another"
             newer.machines[name]?.isUpgrading = true
+            newer.machines[name]?.formerInstanceType = "t3.small"
         }
         newer.desired.spec.allowUntestedVersion = true
         newer.desired.spec.components = ComponentsSpec()

@@ -58,7 +58,7 @@ extension AWSCloud {
     }
 
     /// A zone may lack a type for now or for good, and each family of types has its own quota.
-    private static let shortageCodes = ["InsufficientInstanceCapacity", "Unsupported", "VcpuLimitExceeded"]
+    static let shortageCodes = ["InsufficientInstanceCapacity", "Unsupported", "VcpuLimitExceeded"]
 
     private func living(_ request: MachineRequest) async throws -> EC2.Instance? {
         try await instances(request.cluster, token: request.token).first

@@ -23,7 +23,13 @@ extension AWSCloud {
     public func startMachine(_ cluster: ClusterIdentity, name: String) async throws -> MachineRecord {
         try await at(Address(.machine, name), doing: "starting the machine") {
             let instance = try await existing(cluster, name)
-            try await wake(instance, cluster)
+            do {
+                try await wake(instance, cluster)
+            } catch let error as AWSError where Self.shortageCodes.contains(error.code) {
+                var refusal = error.error(doing: "starting the machine")
+                refusal.lacksCapacity = true
+                throw refusal
+            }
             return try await settle(instance, cluster)
         }
     }

@@ -52,4 +52,43 @@ struct AWSCommandTests {
             #expect(try await subject.own.run("validate cluster demo").contains("ec2:DescribeInstanceStatus"))
         }
     }
+
+    private static let inPlace = "set cluster demo pools.nodes.update.strategy=inPlace pools.nodes.instanceType=t3.large"
+
+    private func workers(of subject: AWSSubject) async throws -> [String] {
+        try await subject.machines().filter { $0.key.contains("-nodes-") }.map(\.value)
+    }
+
+    @Test func resizeInPlaceFallsBackToAnotherType() async throws {
+        try await AWSSubject.with { subject in
+            try #require(try await subject.create().code == 0)
+            try await subject.setSwitch("sold-out", to: "t3.large")
+            try await subject.own.run("\(Self.inPlace) pools.nodes.otherInstanceTypes=[t3.xlarge]")
+            try await subject.own.run("rolling-update cluster demo --yes")
+            #expect(try await workers(of: subject) == ["t3.xlarge us-east-1a running"])
+            try await subject.own.run("validate cluster demo")
+            try await subject.own.run("reconcile cluster demo --detailed-exit-code")
+        }
+    }
+
+    @Test(arguments: ["rolling-update", "update"]) func resumedResizeToASoldOutTypeReturnsToTheFormerOne(command: String) async throws {
+        try await AWSSubject.with { subject in
+            try #require(try await subject.create().code == 0)
+            try await subject.setSwitch("sold-out", to: "t3.large")
+            try await subject.own.run(Self.inPlace)
+            // Nothing succeeds once the type has changed, as after a kill.
+            subject.transport.editResponses { [transport = subject.transport] response in
+                if response.contains("<ModifyInstanceAttributeResponse") { transport.refuse("ModifyInstanceAttribute") }
+                return response
+            }
+            #expect(try await subject.slipway(["rolling-update", "cluster", "demo", "--yes"]).code != 0)
+            try #require(try await workers(of: subject) == ["t3.large us-east-1a stopped"])
+            subject.transport.editResponses(with: nil)
+            subject.transport.refuse(nil)
+
+            #expect(try await subject.slipway([command, "cluster", "demo", "--yes"]).code != 0)
+            #expect(try await workers(of: subject) == ["t3.medium us-east-1a running"])
+            #expect(try await subject.own.run("validate cluster demo -o json").contains("pending-roll"))
+        }
+    }
 }

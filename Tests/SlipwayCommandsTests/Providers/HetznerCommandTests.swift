@@ -162,4 +162,16 @@ import Testing
             #expect(try await subject.resources() == [])
         }
     }
+
+    @Test(arguments: [true, false]) func resizeInPlaceFallsBackToAnotherType(isListed: Bool) async throws {
+        try await HetznerSubject.with { subject in
+            try #require(try await subject.create().code == 0)
+            try await subject.mock.sellOut("cpx42", listed: isListed)
+            let pool = ["update.strategy=inPlace", "instanceType=cpx42", "otherInstanceTypes=[ccx23]"].map { "pools.nodes.\($0)" }
+            try await subject.own.run("set cluster demo \(pool.joined(separator: " "))")
+            try await subject.own.run("rolling-update cluster demo --yes")
+            #expect(try await subject.machines().values.sorted() == ["cpx32 fsn1 running", "ccx23 fsn1 running"])
+            try await subject.own.run("validate cluster demo")
+        }
+    }
 }

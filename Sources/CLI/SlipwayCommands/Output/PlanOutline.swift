@@ -160,7 +160,7 @@ private struct MachineChange: Equatable {
         if actions.contains(.startMachine) || actions.contains(.stopMachine) {
             let size = steps.lazy.compactMap { step -> String? in
                 guard case .cloud(.resizeMachine(let type)) = step.action else { return nil }
-                return ", then \(type)"
+                return actions.contains(.stopMachine) ? ", then \(type)" : " as \(type)"
             }.first
             let isStarted = actions.contains(.startMachine)
             text = isStarted && actions.contains(.stopMachine) ? "stop and start" : isStarted ? "start" : "stop"

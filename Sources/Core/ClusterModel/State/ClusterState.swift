@@ -243,6 +243,7 @@ extension ClusterState {
             machines[name]?.providerID = providerID
             machines[name]?.address = address
             machines[name]?.accessAddress = accessAddress
+            machines[name]?.formerInstanceType = nil
         case .hostKeyStaged(let name, let key): machines[name]?.hostKey = key
         case .hostKeyPinned(let name, let fingerprint): machines[name]?.hostKeyFingerprint = fingerprint
         case .machineResized(let name, let instanceType): machines[name]?.instanceType = instanceType

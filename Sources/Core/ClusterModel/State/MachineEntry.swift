@@ -15,6 +15,7 @@ public struct MachineEntry: Sendable, Equatable {
         var accessAddress: IPv4Address?
         var isNew: Bool?
         var isUpgrading: Bool?
+        var formerInstanceType: String?
     }
 
     public init(
@@ -98,6 +99,11 @@ extension MachineEntry {
     public var isUpgrading: Bool? {
         get { instance.isUpgrading }
         set { instance.isUpgrading = newValue }
+    }
+    /// The type that the machine last ran with, from the start of a resize in place until it is started again.
+    public var formerInstanceType: String? {
+        get { instance.formerInstanceType }
+        set { instance.formerInstanceType = newValue }
     }
 }
 

@@ -50,23 +50,10 @@ public struct CloudDriver: Driver {
                 return try await createMachineOfAnyType(design, cluster: cluster, context: context)
             }
             return try await createMachine(design, cluster: cluster, context: context)
-        case .startMachine:
-            context.progress("booting")
-            let record = try await cloud.startMachine(cluster, name: step.address.name)
-            // An interrupted run may have resized the machine without recording it.
-            if let entry = state.machines[record.name], entry.instanceType != record.instanceType {
-                try await context.record(.machineResized(name: record.name, instanceType: record.instanceType))
-            }
-            try await context.record(.machineMade(record))
-            return .changed
-        case .stopMachine:
-            context.progress("shutting down")
-            try await cloud.stopMachine(cluster, name: step.address.name)
-            return .changed
+        case .startMachine: return try await PowerSteps(cloud: cloud, context: context, name: step.address.name).start()
+        case .stopMachine: return try await PowerSteps(cloud: cloud, context: context, name: step.address.name).stop()
         case .resizeMachine(let instanceType):
-            try await cloud.resizeMachine(cluster, name: step.address.name, instanceType: instanceType)
-            try await context.record(.machineResized(name: step.address.name, instanceType: instanceType))
-            return .changed
+            return try await PowerSteps(cloud: cloud, context: context, name: step.address.name).resize(to: instanceType)
         case .deleteMachine:
             try await cloud.deleteMachine(cluster, name: step.address.name)
             try await intendSuccessor(of: step.address.name, spec: state.desired.spec, context: context)

@@ -18,8 +18,10 @@ struct FailureCleanup {
     /// Starts the machines that the plan has left off, and makes the nodes that it has left marked schedulable again.
     /// - Parameter removesMachines: whether to delete new machines that never served, too.
     func run(removesMachines: Bool) async {
-        if !open.context.interrupt.isRequested { await startMachines() }
-        guard !open.context.interrupt.isRequested, plan.steps.contains(where: { $0.action.name == .drainNode }) else { return }
+        guard !open.context.interrupt.isRequested else { return }
+        // A plan that resumes a resize drains nothing, but its machine is still cordoned.
+        let wasResizing = await startMachines()
+        guard !open.context.interrupt.isRequested, wasResizing || !plan.targets(of: .drainNode).isEmpty else { return }
         // Otherwise the machine's release would keep the spec from going back to the one that works.
         let removes = removesMachines || report.errors.contains(where: \.isIncompatibleRelease)
         do {
@@ -38,15 +40,18 @@ struct FailureCleanup {
     }
 
     /// Starts the machines that were stopped for a resize. One that the cloud couldn't start gets its former type back first.
-    private func startMachines() async {
+    /// - Returns: whether there were any.
+    private func startMachines() async -> Bool {
         func isDone(_ action: Action.Name, on name: String) -> Bool { report.outcomes[Step.id(Address(.machine, name), action)] != nil }
         let broken = Set(report.errors.filter { $0.address?.kind == .machine }.compactMap { $0.address?.name })
-        let off = plan.targets(of: .resizeMachine).filter { name in
+        let known = (try? await open.session.known()) ?? initial
+        let resumed = plan.targets(of: .startMachine).filter { known.machines[$0]?.formerInstanceType != nil }
+        let off = plan.targets(of: .resizeMachine).union(resumed).filter { name in
             (isDone(.stopMachine, on: name) || broken.contains(name)) && !isDone(.startMachine, on: name)
         }
-        guard !off.isEmpty else { return }
+        guard !off.isEmpty else { return false }
         let former = (failed.seen?.cloud.machines ?? []).filter { off.contains($0.name) && broken.contains($0.name) }
-        let types = former.keyed(by: \.name).mapValues(\.instanceType)
+        let types = former.keyed(by: \.name).mapValues { known.machines[$0.name]?.formerInstanceType ?? $0.instanceType }
         let names = off.sorted().joined(separator: ", ")
         open.context.say("the resize failed: starting \(names) again")
         do {
@@ -61,6 +66,7 @@ struct FailureCleanup {
             let cause = SlipwayError(wrapping: error, doing: "starting it").description
             open.context.say("\(names) may still be off: \(cause); to try again: \(slipway: "update cluster \(plan.cluster.name) --yes")")
         }
+        return true
     }
 
     private func planned(by make: (PlanningInput) throws -> Plan) async throws -> Planned {

@@ -16,13 +16,17 @@ struct CloudReview {
         // An interrupted run may have done part of this already.
         let created = plan.newMachines.filter { types[$0.name] == nil }
         let resized = plan.resizedMachines(of: state).filter { types[$0.name] != $0.instanceType }
-        let kinds = (created.flatMap(acceptedKinds) + resized.map(kind)).uniqued()
+        let kinds = (created + resized).flatMap(acceptedKinds).uniqued()
         let found = kinds.isEmpty ? [] : try await cloud.checks.shortages(of: kinds, in: desired)
         let shortages = Dictionary(grouping: found.filter { $0.degree != .ending }, by: \.kind)
 
         var obstacles = try await resized.concurrentMap { machine -> [Obstacle] in
-            let lacking = (shortages[kind(of: machine)] ?? []).filter { !$0.isOfImage }.map(\.obstacle)
-            return lacking.isEmpty ? try await self.obstacles(toResizing: machine, from: types[machine.name]) : lacking
+            func lacking(_ kind: MachineKind) -> [Obstacle] { (shortages[kind] ?? []).filter { !$0.isOfImage }.map(\.obstacle) }
+            let kinds = acceptedKinds(of: machine)
+            guard let available = kinds.first(where: { lacking($0).isEmpty }) else { return kinds.flatMap(lacking) }
+            var machine = machine
+            machine.instanceType = available.instanceType
+            return try await self.obstacles(toResizing: machine, from: types[machine.name])
         }.flatMap(\.self)
         let drained = plan.targets(of: .drainNode)
         let removed = drained.intersection(plan.targets(of: .deleteMachine))
