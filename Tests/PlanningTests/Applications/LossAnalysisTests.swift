@@ -17,6 +17,7 @@ import Testing
         var templateNodes: [Application: String] = [:]
         var jobs: [String: JobRetries] = [:]
         var webhooks: [ServedWebhooks.Entry] = []
+        var services: [JSONValue] = []
 
         init(workers: [String] = ["a1", "b1", "c1"], controlPlane: [String] = ["a", "b", "c"]) {
             state.desired.spec.controlPlane = ControlPlaneSpec(count: controlPlane.count, zones: controlPlane, instanceType: "local.small")
@@ -80,6 +81,7 @@ import Testing
             var analysis = LossAnalysis(state, seen: whole, keeper: keeper, presence: presence)
             analysis.templateNodes = templateNodes
             analysis.jobs = jobs
+            analysis.add(services: services)
             analysis.webhooks = ServedWebhooks(webhooks)
             return try analysis.forecast(losing: target)
         }
@@ -349,5 +351,36 @@ import Testing
         #expect(try scene.lose("a1").autoscaler == "can't grow pool nodes: it is at its max")
         scene.state.desired.spec.pools[0].maximum = 5
         #expect(try scene.lose("a1").autoscaler == "grows pool nodes for 1 pending pod, by at most 2 machines")
+    }
+
+    // MARK: Services
+
+    private static func service(selecting key: String, _ value: JSONValue) -> JSONValue {
+        ["metadata": ["namespace": "shop", "name": value], "spec": ["selector": .object([key: value])]]
+    }
+
+    @Test func serviceOfAnOperatorsPodsThatNeverRestartGoesDown() throws {
+        var scene = Scene(workers: ["a1", "a2", "b1"])
+        scene.deploy("db", on: ["a1", "a2"], kind: "Database")
+        for index in scene.workload.pods.indices { scene.workload.pods[index].traits?.runsOnce = true }
+        #expect(try scene.lose("a").survives)
+        scene.services = [Self.service(selecting: "app", "db")]
+        #expect(try scene.lose("a").summary == "Service shop/db loses its last ready pod, and stays down")
+        #expect(try scene.lose("a1").survives)
+    }
+
+    @Test(arguments: [(1, true), (0, false), (nil, false)] as [(Int?, Bool)])
+    func statefulSetsOfAllZonesAreJudgedByTheirServiceAndBudget(allowed: Int?, survives: Bool) throws {
+        var scene = Scene()
+        for zone in ["a", "b", "c"] { scene.deploy("store-\(zone)", on: ["\(zone)1"], kind: "StatefulSet") }
+        for index in scene.workload.pods.indices { scene.workload.pods[index].labels["part"] = "store" }
+        let selector = LabelSelector(matchLabels: ["part": "store"])
+        scene.workload.budgets =
+            allowed.map { [DisruptionBudget(namespace: "shop", name: "store", selector: selector, disruptionsAllowed: $0)] } ?? []
+        #expect(try !scene.lose("a").survives)
+        scene.services = [Self.service(selecting: "part", "store")]
+        #expect(try scene.lose("a").survives == survives)
+        scene.services.append(Self.service(selecting: "app", "store-a"))
+        #expect(try !scene.lose("a").survives)
     }
 }

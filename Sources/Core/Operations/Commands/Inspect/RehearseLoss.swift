@@ -47,6 +47,7 @@ public struct RehearseLoss: Sendable {
 
             let access = try await clients.api.access(state)
             analysis.webhooks = try await access.served(among: access.admissionWebhooks())
+            analysis.add(services: try await access.get(path: "/api/v1/services")?["items"]?.elements ?? [])
             let atRisk = try analysis.applicationsAtRisk(losing: target)
             let controllers = try await atRisk.concurrentMap { application -> JSONValue? in
                 guard let path = application.path else { return nil }

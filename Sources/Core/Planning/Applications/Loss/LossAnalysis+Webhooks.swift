@@ -36,9 +36,7 @@ extension LossAnalysis {
 
     private func servers(of entry: ServedWebhooks.Entry) -> [Int] {
         guard let labels = entry.podLabels else { return [] }
-        return index.matching(LabelSelector(matchLabels: labels), in: [entry.service.namespace]).filter { pod in
-            pods[pod].isServing && nodeNumbers[pods[pod].node ?? ""].map { isUp[$0] } == true
-        }
+        return index.matching(LabelSelector(matchLabels: labels), in: [entry.service.namespace]).filter(isServing)
     }
 }
 

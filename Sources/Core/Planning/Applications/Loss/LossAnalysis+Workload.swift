@@ -162,43 +162,50 @@ extension LossAnalysis {
     }
 
     func applicationFindings(_ loss: Loss, fates: [Fate]) -> [Finding] {
-        let down = podsOfDownApplications(without: fates.filter { $0.preemptor == nil || !pods[$0.pod].isPlaceholder }.map(\.pod))
-        guard !down.isEmpty else { return [] }
+        let ended = fates.filter { $0.preemptor == nil || !pods[$0.pod].isPlaceholder }.map(\.pod)
+        let gone = services.isEmpty ? [] : Set(ended)
+        let down = podsOfDownApplications(without: ended)
+        guard !down.isEmpty else { return serviceFindings(ended: gone) }
+        let served = Dictionary(grouping: ended.filter { servicesByPod[$0] != nil }) { pods[$0].application }
         let preemptors = Dictionary(fates.compactMap { fate in fate.preemptor.map { (pods[fate.pod].application, $0) } }) { $1 }
         var recoveries: [Application: Int] = [:]
         for fate in fates where fate.outcome == .moves && pods[fate.pod].isServing {
             if let application = pods[fate.pod].application { recoveries[application] = min(recoveries[application] ?? .max, fate.seconds) }
         }
-        return down.map { application, last -> Finding in
-            let isDNS = application.namespace == "kube-system" && last.contains { $0.labels["k8s-app"] == "kube-dns" }
-            let seconds = recoveries[application]
-            let isExempt = exempt.contains(application) || last.allSatisfy { $0.traits?.allowsDowntime == true }
-            let isAccepted = isExempt || !isDNS && seconds != nil && builtIn.contains(application)
-            let left = (serving[application] ?? 0) - last.count
-            let preemptor = preemptors[application].map { pods[$0].application?.description ?? "Pod \(pods[$0].title)" }
-            let harm =
-                (preemptor.map { "is preempted by \($0), " } ?? "")
-                + (left == 0 ? "loses its last ready pod" : "keeps only \(left) of its \(needs[application]?.wanted ?? left) members")
-            let duration = seconds.map { "is rescheduled within \(Seconds($0))" } ?? "stays down"
-            let object = "\(application.kind.lowercased())/\(application.name)"
-            // Slipway reads the annotations of only those controllers that have a path.
-            let annotated = application.path == nil ? "its pods" : "it"
-            let advice: Advice =
-                if isAccepted {
-                    isExempt ? "nothing to do: it allows downtime" : "nothing to do: it is a built-in add-on, and returns by itself"
-                } else if preemptor != nil {
-                    "add room in the other zones, or raise its priority"
-                } else if isDNS {
-                    "run workers in two zones, then spread the pods: "
-                        + "\(command: "\(state.kubectl) rollout restart --namespace kube-system \(object)")"
-                } else {
-                    "\(spreadingAdvice(for: application, readyPods: last.count + left, loss: loss)); "
-                        + "to accept the downtime, annotate \(annotated) with \(Application.exemptionAnnotation)=true"
-                }
-            return Finding(
-                kind: isDNS ? .dns : .application, isOutage: !isAccepted, subject: isDNS ? "DNS (\(application))" : "\(application)",
-                effect: "\(harm), and \(duration)", remedy: advice, recoverySeconds: seconds, applications: [application])
-        }
+        return serviceFindings(ended: gone)
+            + down.map { application, last -> Finding in
+                let isDNS = application.namespace == "kube-system" && last.contains { $0.labels["k8s-app"] == "kube-dns" }
+                let seconds = recoveries[application]
+                let isExempt = exempt.contains(application) || last.allSatisfy { $0.traits?.allowsDowntime == true }
+                let service = serviceOutliving(application, lost: served[application] ?? [], ended: gone)
+                let isAccepted = isExempt || service != nil || !isDNS && seconds != nil && builtIn.contains(application)
+                let left = (serving[application] ?? 0) - last.count
+                let preemptor = preemptors[application].map { pods[$0].application?.description ?? "Pod \(pods[$0].title)" }
+                let harm =
+                    (preemptor.map { "is preempted by \($0), " } ?? "")
+                    + (left == 0 ? "loses its last ready pod" : "keeps only \(left) of its \(needs[application]?.wanted ?? left) members")
+                let duration = seconds.map { "is rescheduled within \(Seconds($0))" } ?? "stays down"
+                let object = "\(application.kind.lowercased())/\(application.name)"
+                // Slipway reads the annotations of only those controllers that have a path.
+                let annotated = application.path == nil ? "its pods" : "it"
+                let advice: Advice =
+                    if let service {
+                        "nothing to do: the Service \(service) keeps other ready pods"
+                    } else if isAccepted {
+                        isExempt ? "nothing to do: it allows downtime" : "nothing to do: it is a built-in add-on, and returns by itself"
+                    } else if preemptor != nil {
+                        "add room in the other zones, or raise its priority"
+                    } else if isDNS {
+                        "run workers in two zones, then spread the pods: "
+                            + "\(command: "\(state.kubectl) rollout restart --namespace kube-system \(object)")"
+                    } else {
+                        "\(spreadingAdvice(for: application, readyPods: last.count + left, loss: loss)); "
+                            + "to accept the downtime, annotate \(annotated) with \(Application.exemptionAnnotation)=true"
+                    }
+                return Finding(
+                    kind: isDNS ? .dns : .application, isOutage: !isAccepted, subject: isDNS ? "DNS (\(application))" : "\(application)",
+                    effect: "\(harm), and \(duration)", remedy: advice, recoverySeconds: seconds, applications: [application])
+            }
     }
 
     private func spreadingAdvice(for application: Application, readyPods: Int, loss: Loss) -> String {

@@ -49,6 +49,9 @@ public struct LossAnalysis {
     let needs: [Application: Availability]
     let budgets: [DisruptionBudget]
     private(set) var budgetsByPod: [[Int]]
+    var services: [Service] = []
+    /// The positions in `services` for each ready pod that has any.
+    var servicesByPod: [Int: [Int]] = [:]
     let volumes: Volumes
     var rescheduler: Rescheduler
     var keeperResponses: [String: KeeperResponse] = [:]
