@@ -58,7 +58,7 @@ end=${end#???}
 end=${end%%Z*}
 kubelet_certificate_end=$end
 if [ -n "$end" ] && [ "20$end" -le "$now_digits" ] && end=$(seconds_of "20$end"); then until=$end; fi
-# The latest start of a certificate that this machine uses. In DER it is the date that another date follows. Not every machine has openssl.
+# The latest start of a certificate that this machine uses. In DER it is the date that another date follows. An older machine may lack openssl.
 start=0
 # shellcheck disable=SC2046 # a list
 for found in $(certificates_as_der /var/lib/kubelet/pki/kubelet-client-current.pem \
@@ -228,7 +228,20 @@ check_kubelet_certificate() {
     path=/var/lib/kubelet/pki/kubelet-client-current.pem
     # It appears when kubelet first starts.
     [ -L "$path" ] || [ -e "$path" ] || is_running kubelet.service || return
-    if [ -z "$kubelet_certificate_end" ] || ! grep -qs '^-----END .* KEY-----$' "$path"; then echo "certificate $path"; fi
+    if [ -z "$kubelet_certificate_end" ] || ! grep -qs '^-----END .* KEY-----$' "$path" || is_untrusted "$path"; then
+        echo "certificate $path"
+    fi
+}
+
+# is_untrusted FILE: whether another authority has signed the certificate, or the key is another certificate's. Other checks judge its dates.
+is_untrusted() {
+    openssl verify -no_check_time -purpose sslclient -trusted /etc/kubernetes/pki/ca.crt "$1" >/dev/null 2>&1
+    case $? in
+    2) return 0 ;;
+    # A kubelet that runs has loaded the pair.
+    0) ! is_running kubelet.service && [ "$(openssl x509 -noout -pubkey -in "$1" 2>&1)" != "$(openssl pkey -pubout -in "$1" 2>&1)" ] ;;
+    *) return 1 ;;
+    esac
 }
 
 # A plugin such as Multus goes in front of Slipway's network on purpose. Its binary was then added to Slipway's plugins.
