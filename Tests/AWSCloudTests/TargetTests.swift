@@ -36,7 +36,17 @@ struct TargetTests {
         let expected = ServiceBalancer(name: "mine", id: group ?? "", zones: ["us-east-1b"], healthy: [Sample.worker])
         let balancers = try await observing.serviceBalancers(Sample.identity)
         #expect(balancers == [expected])
+        func health(_ targets: [BalancerHealth.Status]) -> BalancerHealth {
+            BalancerHealth(name: "mine", nodePorts: [30080], targets: targets, zones: ["us-east-1b"])
+        }
+        #expect(try await cloud.balancerHealth(Sample.identity) == [health([.healthy])])
         _ = try await account.owner().send(ELBv2.DeregisterTargetsRequest(targetGroupArn: group, targets: [instance]))
+        _ = try await account.owner().send(
+            ELB.CreateLoadBalancerRequest(
+                listeners: [ELB.Listener(instancePort: 30443, loadBalancerPort: 443, protocol: "TCP")], loadBalancerName: "classic",
+                subnets: [subnet], tags: [ELB.Tag(key: mark, value: "owned")]))
+        let classic = BalancerHealth(name: "classic", nodePorts: [30443], targets: [])
+        #expect(try await cloud.balancerHealth(Sample.identity) == [classic, health([])])
         #expect(try await targets() == [Sample.controlPlaneNode: .registered])
         try await cloud.leaveEndpoint(Sample.identity, machine: Sample.controlPlaneNode)
         #expect(try await targets() == [:])

@@ -34,6 +34,12 @@ struct LoadBalancerTests {
         #expect(try await cloud.targets(Project.cluster) == [names[0]: .registered, names[1]: .registered, names[2]: .initial])
         #expect(try await cloud.serviceBalancers(Project.cluster).map(\.healthy) == [[names[0]]])
         #expect(try await project.mock.counts()["GET /load_balancers"] == 1)
+
+        #expect(try await cloud.balancerHealth(Project.cluster) == [BalancerHealth(name: "web", nodePorts: [30080], targets: [.healthy])])
+        for (name, expected) in [(names[0], BalancerHealth.Status.starting), (names[2], .failing)] {
+            try await project.mock.control("health", #"{"server": "\#(name)", "status": "unhealthy"}"#)
+            #expect(try await project.laterCloud().balancerHealth(Project.cluster).map(\.status) == [expected])
+        }
     }
 
     @Test func `A delete names every protected resource`() async throws {

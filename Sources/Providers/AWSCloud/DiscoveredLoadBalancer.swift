@@ -11,6 +11,8 @@ struct DiscoveredLoadBalancer: Sendable {
     var tags: [String: String] = [:]
     /// Nil for a classic load balancer, whose subnets the cloud controller keeps up to date.
     var zones: Set<String>?
+    /// The ports that a classic load balancer forwards to.
+    var instancePorts: Set<Int> = []
 
     /// Returns the VPC's network and application load balancers.
     static func current(in vpc: String?, _ aws: AWSAccount) async throws -> [DiscoveredLoadBalancer] {
@@ -29,7 +31,9 @@ struct DiscoveredLoadBalancer: Sendable {
         let tags = try await BalancerTags.read(classic: listed.compactMap(\.loadBalancerName), aws)
         return listed.compactMap { one -> DiscoveredLoadBalancer? in
             guard let name = one.loadBalancerName, let tags = tags[name] else { return nil }
-            return DiscoveredLoadBalancer(name: name, arn: nil, subnets: one.subnets, groups: one.securityGroups, tags: tags)
+            return DiscoveredLoadBalancer(
+                name: name, arn: nil, subnets: one.subnets, groups: one.securityGroups, tags: tags,
+                instancePorts: Set(one.listenerDescriptions.compactMap { $0.listener?.instancePort }))
         }
     }
 }

@@ -57,6 +57,41 @@ extension ELB {
         }
     }
 
+    /// Asks for DescribeInstanceHealth. 1 of its 2 members.
+    public struct DescribeInstanceHealthRequest: AWSOperation {
+        public let loadBalancerName: String?
+
+        public init(
+            loadBalancerName: String? = nil
+        ) {
+            self.loadBalancerName = loadBalancerName
+        }
+
+        public typealias Output = DescribeInstanceHealthResponse
+        public static var service: AWSService { ELB.service }
+        public static var name: String { "DescribeInstanceHealth" }
+        public static var isReadOnly: Bool { true }
+
+        public func encode(into fields: inout AWSFields) {
+            fields.put("LoadBalancerName", loadBalancerName)
+        }
+
+        public var requiredFields: [AWSRequiredField] {
+            [
+                AWSRequiredField("InstanceStates.member.State", unlessDeleting: true),
+            ]
+        }
+    }
+
+    /// The answer to DescribeInstanceHealth.
+    public struct DescribeInstanceHealthResponse: AWSDecodableShape {
+        public let instanceStates: [InstanceState]
+
+        public init(_ node: AWSNode) {
+            instanceStates = node.list("InstanceStates", item: "member")
+        }
+    }
+
     /// Asks for DescribeTags.
     public struct DescribeTagsRequest: AWSOperation {
         public let loadBalancerNames: [String]

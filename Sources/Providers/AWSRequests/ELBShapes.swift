@@ -14,8 +14,19 @@ extension ELB {
         }
     }
 
-    /// A part of requests. 3 of its 5 members.
-    public struct Listener: AWSEncodableShape {
+    /// A part of answers. 2 of its 4 members.
+    public struct InstanceState: AWSDecodableShape {
+        public let description: String?
+        public let state: String?
+
+        public init(_ node: AWSNode) {
+            description = node.read("Description")
+            state = node.read("State")
+        }
+    }
+
+    /// A part of requests and answers. 3 of its 5 members.
+    public struct Listener: AWSEncodableShape, AWSDecodableShape {
         public let instancePort: Int?
         public let loadBalancerPort: Int?
         public let `protocol`: String?
@@ -35,11 +46,27 @@ extension ELB {
             fields.put("LoadBalancerPort", loadBalancerPort)
             fields.put("Protocol", `protocol`)
         }
+
+        public init(_ node: AWSNode) {
+            instancePort = node.read("InstancePort")
+            loadBalancerPort = node.read("LoadBalancerPort")
+            self.protocol = node.read("Protocol")
+        }
     }
 
-    /// A part of answers. 5 of its 16 members.
+    /// A part of answers. 1 of its 2 members.
+    public struct ListenerDescription: AWSDecodableShape {
+        public let listener: Listener?
+
+        public init(_ node: AWSNode) {
+            listener = node.read("Listener")
+        }
+    }
+
+    /// A part of answers. 6 of its 16 members.
     public struct LoadBalancerDescription: AWSDecodableShape {
         public let instances: [Instance]
+        public let listenerDescriptions: [ListenerDescription]
         public let loadBalancerName: String?
         public let securityGroups: [String]
         public let subnets: [String]
@@ -47,6 +74,7 @@ extension ELB {
 
         public init(_ node: AWSNode) {
             instances = node.list("Instances", item: "member")
+            listenerDescriptions = node.list("ListenerDescriptions", item: "member")
             loadBalancerName = node.read("LoadBalancerName")
             securityGroups = node.list("SecurityGroups", item: "member")
             subnets = node.list("Subnets", item: "member")

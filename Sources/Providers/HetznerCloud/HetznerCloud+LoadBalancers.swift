@@ -84,6 +84,21 @@ extension HetznerCloud {
         }
     }
 
+    public func balancerHealth(_ cluster: ClusterIdentity) async throws -> [BalancerHealth] {
+        let (balancers, names) = try await readLoadBalancers(cluster)
+        let network = try await part("network", of: cluster) { $0.network }
+        // The project may have other clusters, and the controller labels nothing with the cluster's name.
+        let own = balancers.filter { $0.isOfService && ($0.isAttached(to: network.id) || names.keys.contains(where: $0.hasTarget)) }
+        let statuses: [String?: BalancerHealth.Status] = ["healthy": .healthy, "unhealthy": .failing]
+        return own.flatMap { balancer in
+            balancer.services.map { service in
+                BalancerHealth(
+                    name: balancer.name, nodePorts: service.destination.map { [$0] } ?? [],
+                    targets: balancer.targets.map { statuses[$0.health?.first { $0.port == service.port }?.status] ?? .starting })
+            }
+        }
+    }
+
     /// Returns the load balancers that Slipway or a controller manages, and the cluster's machines by server ID. Callers that poll share
     /// one request.
     private func readLoadBalancers(_ cluster: ClusterIdentity) async throws -> (balancers: [Hetzner.LoadBalancer], names: [Int: String]) {

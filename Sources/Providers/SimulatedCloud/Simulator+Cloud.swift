@@ -237,6 +237,16 @@ extension Simulator: CloudWithDefaults, LoadBalancerService, FloatingAddressServ
         }
     }
 
+    /// A load balancer forwards to the node ports of the Service that has its name, in the namespace default.
+    public func balancerHealth(_ cluster: ClusterIdentity) async throws -> [BalancerHealth] {
+        try await serviceBalancers(cluster).map { balancer in
+            let service = with { $0.networks[cluster.uid]?.objects["Service/default/\(balancer.name)"] }
+            return BalancerHealth(
+                name: balancer.name, nodePorts: Set(service?["spec"]?["ports"]?.elements.compactMap { $0["nodePort"]?.number } ?? []),
+                targets: balancer.healthy.map { _ in .healthy }, zones: balancer.zones)
+        }
+    }
+
     public func setRoute(_ cluster: ClusterIdentity, podCIDR: IPv4CIDR, machine: String) async throws {
         try await change(.setRoute, "setRoute \(machine)") { contents in
             guard contents.networks[cluster.uid] != nil else { throw Simulator.missing("network of \(cluster.name)") }

@@ -38,6 +38,9 @@ public struct HybridCloud: Cloud, LoadBalancerService, FloatingAddressService {
     public func serviceBalancers(_ cluster: ClusterIdentity) async throws -> [ServiceBalancer] {
         try await real.loadBalancerService?.serviceBalancers(cluster) ?? []
     }
+    public func balancerHealth(_ cluster: ClusterIdentity) async throws -> [BalancerHealth] {
+        try await real.loadBalancerService?.balancerHealth(cluster) ?? []
+    }
     public func endpointRoutes(_ cluster: ClusterIdentity, to machine: String) async throws -> Bool {
         try await real.loadBalancerService?.endpointRoutes(cluster, to: machine) ?? true
     }

@@ -53,6 +53,35 @@ public protocol LoadBalancerService: Sendable {
     func targets(_ cluster: ClusterIdentity) async throws -> [String: TargetState]
     /// Returns one entry for each port of the Services' load balancers.
     func serviceBalancers(_ cluster: ClusterIdentity) async throws -> [ServiceBalancer]
+    /// Returns the health of each port of the Services' load balancers, including kinds that a rolling update doesn't wait for.
+    func balancerHealth(_ cluster: ClusterIdentity) async throws -> [BalancerHealth]
+}
+
+/// Whether a port of a load balancer has a target to send connections to.
+public struct BalancerHealth: Sendable, Equatable {
+    /// The state of its best target.
+    public enum Status: Sendable, Comparable {
+        case withoutTargets, failing
+        /// No health check has finished yet.
+        case starting
+        case healthy
+    }
+
+    public var name: String
+    /// The node ports that it forwards to, which identify its Service.
+    public var nodePorts: Set<Int>
+    public var status: Status
+    /// The zones whose machines it sends traffic to, or nil if it reaches all.
+    public var zones: Set<String>?
+    /// Whether its health checks are requests that the application has to answer.
+    public var checksApplication = false
+
+    public init(name: String, nodePorts: Set<Int>, targets: [Status], zones: Set<String>? = nil) {
+        self.name = name
+        self.nodePorts = nodePorts
+        status = targets.max() ?? .withoutTargets
+        self.zones = zones
+    }
 }
 
 /// One port of a load balancer that a controller in the cluster has created for a Service.

@@ -175,6 +175,7 @@ private struct FencedLoadBalancers: LoadBalancerService {
 
     func targets(_ cluster: ClusterIdentity) async throws -> [String: TargetState] { try await base.targets(cluster) }
     func serviceBalancers(_ cluster: ClusterIdentity) async throws -> [ServiceBalancer] { try await base.serviceBalancers(cluster) }
+    func balancerHealth(_ cluster: ClusterIdentity) async throws -> [BalancerHealth] { try await base.balancerHealth(cluster) }
     func endpointRoutes(_ cluster: ClusterIdentity, to machine: String) async throws -> Bool {
         try await base.endpointRoutes(cluster, to: machine)
     }

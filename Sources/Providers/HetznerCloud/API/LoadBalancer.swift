@@ -10,8 +10,12 @@ extension Hetzner {
 
         struct Service: Decodable, Sendable {
             var port: Int
+            var destination: Int?
 
-            enum CodingKeys: String, CodingKey { case port = "listen_port" }
+            enum CodingKeys: String, CodingKey {
+                case port = "listen_port"
+                case destination = "destination_port"
+            }
         }
 
         struct Health: Decodable, Sendable {

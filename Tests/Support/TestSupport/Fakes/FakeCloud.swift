@@ -71,6 +71,7 @@ public final class FakeCloud: CloudWithDefaults, LoadBalancerService, VolumeServ
     public func checkNewMachines(_ machines: [DesiredMachine], of spec: Cluster) {}
     public func obstacle(toResizing machine: String, of cluster: ClusterIdentity, to instanceType: String) -> Obstacle? { nil }
     public func obstacles(to deletion: Deletion) -> [Obstacle] { [] }
+    public func balancerHealth(_ cluster: ClusterIdentity) -> [BalancerHealth] { [] }
     public func serviceBalancers(_ cluster: ClusterIdentity) -> [ServiceBalancer] { stubs.serviceBalancers?() ?? [] }
 
     public func checkPermissions(toCreate spec: Cluster, as cluster: ClusterIdentity) async throws -> [String] {
