@@ -42,6 +42,7 @@ public enum NodeTemplates {
     public static var podBridgeUnit: String { Embedded.node_pod_bridge_service }
     public static var probeScript: String { Embedded.node_probe_sh }
     public static var podProbeScript: String { Embedded.node_pod_probe_sh }
+    public static var connectionProbeScript: String { Embedded.node_connection_probe_sh }
     public static var podBridgeScript: String { Embedded.node_pod_bridge_sh }
     public static var requiredToolsScript: String { Embedded.node_required_programs_sh }
     public static var setupScript: String { Embedded.node_setup_sh }

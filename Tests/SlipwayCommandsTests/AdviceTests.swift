@@ -323,6 +323,7 @@ import Testing
         ],
         "the real controller deletes a Service's load balancer in AWSAddonTests": ["first delete the Ingresses or Services"],
         "validation of the spec refuses the file first (UserSettingsTests)": ["remove it from the spec's files"],
+        "it removes only a taint or a label": ["taint nodes \\(node) ", "label nodes --selector"],
         "it is printed when a step fails partway": [
             "delete its machines first: slipway delete cluster", "for good: slipway restore cluster",
             "if it is right: slipway rotate cluster NAME", "delete the rest: ",

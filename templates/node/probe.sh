@@ -15,7 +15,7 @@
 #   API_URL      the API's address in users' kubeconfigs
 #   API_NAME     a name or address at which only the machines in CONTROL_PLANE may answer
 #   FLOATING     an address that only one machine may hold
-#   WATCHED      names or patterns of the units that must not keep restarting. Their drop-ins are listed
+#   WATCHED      names or patterns of the units that must not keep restarting. Their drop-ins and recent starts are listed
 #   UNITS        UNIT,PORT for each control plane component
 #   DISKS        folders whose file systems are checked
 # shellcheck disable=SC2030,SC2031 # as_pod changes variables only for its own test
@@ -299,6 +299,7 @@ test_watched_units() {
 report_watched() {
     test_restarts
     list_drop_ins
+    [ "$uptime" -ge 45 ] || echo "started ${id%.service}"
 }
 
 test_outside() {

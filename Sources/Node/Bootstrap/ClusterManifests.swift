@@ -26,7 +26,7 @@ public enum ClusterManifests {
         return record?["data"]?["manifestsDigest"]?.text
     }
 
-    private static let bindings: [JSONValue] = [
+    public static let bindings: [JSONValue] = [
         binding("slipway:apiserver-kubelet-client", role: "system:kubelet-api-admin", kind: "User", subject: kubeletClientUser),
         binding(
             "slipway:kubelet-certificate-rotation", role: "system:certificates.k8s.io:certificatesigningrequests:selfnodeclient",

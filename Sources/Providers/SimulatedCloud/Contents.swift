@@ -49,6 +49,8 @@ extension Simulator {
         public var serviceBalancerZones: [String: Set<String>]?
         /// The users whose role bindings were deleted.
         public var unauthorizedUsers: [String]?
+        /// The ports that refuse connections, as `HOST:PORT`.
+        public var closedPorts: [String]?
 
         /// The workloads by name.
         public var workloads: [String: Workload] {

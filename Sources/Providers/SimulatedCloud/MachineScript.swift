@@ -54,6 +54,9 @@ enum MachineScript {
                 machine.probe(
                     peers: peers, components: components, testsService: testsService, testsBridge: testsBridge,
                     testsFloatingAddress: testsFloatingAddress, contents, moment))
+        case .openConnections(let targets):
+            return .success(
+                targets.filter { contents.networks[cluster.uid]?.closedPorts?.contains($0) == true }.map { "closed \($0)\n" }.joined())
         case .listenInPod:
             return .success(DNSProbe.answer(machine.has(.staleDNS) ? machine.record.address : Simulator.Network.testServiceAddress) + "\n")
         case .connectToPod(let address): return .status(!machine.has(.noServiceRules) || address != Simulator.Network.testServiceAddress)
@@ -185,7 +188,8 @@ extension HostScript.Name {
         switch self {
         case .login, .checkTools, .checkAddress, .verifyHostKey, .readHostKey, .observe, .readUnitLog, .readJournal, .checkAPI,
             .readAPIMetrics,
-            .queryDNS, .pingBridge, .probe, .listenInPod, .connectToPod, .readBinariesVersion, .readDigests, .checkDiskSpace,
+            .queryDNS, .pingBridge, .probe, .listenInPod, .connectToPod, .openConnections, .readBinariesVersion, .readDigests,
+            .checkDiskSpace,
             .checkBinaries, .findImage, .releaseImages, .readCertificates, .readSettings, .readRecoveryBundle, .readRecoveryDigest,
             .watchServices, .listUnhealthyServices, .waitForKubelet, .createEtcdUser, .checkEtcdData, .checkEtcdHealth, .checkEtcdResponds,
             .listEtcdMembers, .listBackups, .readBackup, .readBackupDigest, .readHighestRevision, .checkRestore, .listUpgrades,
@@ -227,7 +231,7 @@ extension HostScript.Name {
     /// Whether the script is one of a health check's, which leave no trace in the simulator.
     fileprivate var isProbe: Bool {
         switch self {
-        case .probe, .listenInPod, .connectToPod: true
+        case .probe, .listenInPod, .connectToPod, .openConnections: true
         default: false
         }
     }

@@ -78,9 +78,9 @@ extension Simulator.Network {
         } ?? false
     }
 
-    /// Lists the objects of a kind. No pods run behind simulated Services, so each counts as one ready endpoint.
+    /// Lists the objects of a kind. No pods run behind the Services of webhooks, so each counts as one ready endpoint.
     func list(_ kind: String, at path: String) -> JSONValue {
-        guard kind != "EndpointSlice" else {
+        guard kind != "EndpointSlice" || !path.has("/namespaces/") else {
             let service = "Service/\(path.text(after: "/namespaces/")?.text(beforeAnyOf: "/") ?? "")/\(path.text(after: "%3D") ?? "")"
             return ["items": objects[service] == nil ? [] : [["endpoints": [["conditions": ["ready": true]]]]]]
         }

@@ -11,12 +11,16 @@ import Testing
         let prefixed = Dictionary(uniqueKeysWithValues: annotations.map { ("service.beta.kubernetes.io/\($0)", JSONValue.string($1)) })
         var probes = Probes()
         probes.api = Probes.API()
-        probes.api?.loadBalancers = [
+        let objects: [JSONValue] = [
             [
                 "metadata": ["namespace": "shop", "name": "db", "annotations": .object(prefixed)],
-                "spec": ["ports": [["nodePort": 30080]], "loadBalancerSourceRanges": .array(ranges.map(JSONValue.string))],
+                "spec": [
+                    "type": "LoadBalancer", "ports": [["nodePort": 30080]],
+                    "loadBalancerSourceRanges": .array(ranges.map(JSONValue.string)),
+                ],
             ]
         ]
+        probes.services.all = objects.compactMap(PublishedService.init)
         let model = ModelCluster(Fixtures.cluster())
         var state = model.state
         state.desired.spec.cloud.aws = aws

@@ -54,7 +54,7 @@ extension NodeObservation {
     }
 
     /// These taints are added and removed as the node's condition changes.
-    private static func isOfKubernetes(taint: String) -> Bool {
+    public static func isOfKubernetes(taint: String) -> Bool {
         taint.hasPrefix("node.kubernetes.io/") || taint.hasPrefix("node.cloudprovider.kubernetes.io/")
             || taint.hasSuffix("OfClusterAutoscaler") || taint.hasSuffix("ByClusterAutoscaler")
     }

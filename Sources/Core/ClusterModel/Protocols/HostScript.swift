@@ -22,7 +22,7 @@ public struct HostScript: Sendable, Equatable {
         case observe, readUnitLog, readJournal, checkAPI, readAPIMetrics
         case queryDNS(server: IPv4Address), pingBridge(IPv4Address)
         case probe(peers: [String], components: [NodeService], testsService: Bool, testsBridge: Bool, testsFloatingAddress: Bool)
-        case listenInPod, connectToPod(IPv4Address)
+        case listenInPod, connectToPod(IPv4Address), openConnections([String])
 
         case readBinariesVersion, readDigests(paths: [String]), checkDiskSpace, fetchBinaries, checkBinaries(paths: [String])
         case retireBinaries(stopping: [NodeService]), activateBinaries([NodeBinary]), removeOldBinaries, activateKeeper

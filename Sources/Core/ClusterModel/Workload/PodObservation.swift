@@ -49,6 +49,8 @@ public struct PodObservation: Codable, Sendable, Equatable {
         public var unreadySince: Int?
         /// True if one of its containers has restarted.
         public var hasRestarted: Bool?
+        /// The Unix time at which the grace period of a terminating pod ends.
+        public var deletionTime: Int?
 
         public init(
             created: Int = 0, runsOnce: Bool = false, allowsDowntime: Bool = false, placement: PodPlacement = PodPlacement(),
@@ -76,6 +78,8 @@ public struct PodObservation: Codable, Sendable, Equatable {
         @Transient public var sandboxSettings: [String: String]?
         /// The image of a container that the runtime fails to create.
         @Transient public var uncreatedImage: String?
+        /// The image of a container that its node fails to pull.
+        @Transient public var unpulledImage: String?
         /// The TCP ports that its node forwards to it.
         @Transient public var forwardedPorts: [ForwardedPort]?
 

@@ -16,6 +16,7 @@ extension PlanAnnotator {
         let outages = (earlier + forecast.outages).uniqued { "\($0.application) \($0.cause)" }
         plan.startsFirst = forecast.startsFirst.isEmpty ? nil : forecast.startsFirst
         plan.warnings += Planner.warnings(onBudgetsBlocking: plan, seen: seen)
+        plan.warnings += plan.warnings(onOverduePodsIn: seen, now: open.context.run.now())
         let soaks = SoakTimes(of: plan, state: state, spec: desired.spec, seen: seen, drain: drain).notes
         if !soaks.isEmpty { plan.notes = (plan.notes ?? []) + soaks }
         let stranded = Set(outages.filter { $0.cause == .nowhereToGo }.map { "\($0.application.namespace)/\($0.application.name)" })

@@ -111,16 +111,14 @@ public struct HealthWarnings: Sendable {
             return warning(
                 .pending, "the \(title) \(path) is pending", "see why: \(state.kubectl) describe \(kind) --namespace \(parts.shellWords)")
         }
-        let services = (probes.api?.loadBalancers ?? []).filter { $0["status"]?["loadBalancer"]?["ingress"]?.elements.isEmpty != false }
+        let services = probes.services.all.filter { $0.isLoadBalancer && $0.ingress.isEmpty }
         return (probes.api?.pendingClaims ?? []).map { pending("volume claim", "pvc", $0) }
-            + services.compactMap { $0["metadata"] }.map {
-                pending("load balancer of Service", "service", "\($0["namespace"]?.text ?? "")/\($0["name"]?.text ?? "")")
-            }
+            + services.map { pending("load balancer of Service", "service", $0.title) }
     }
 
     private var exposedServices: [Warning] {
         guard state.desired.spec.cloud.aws?.isPrivate == false else { return [] }
-        return (probes.api?.loadBalancers ?? []).compactMap(ExposedService.init).map { service in
+        return probes.services.all.filter(\.isLoadBalancer).map(\.object).compactMap(ExposedService.init).map { service in
             let ports = service.nodePorts.map(String.init).joined(separator: ", ")
             let command: ShellCommand = "\(state.kubectl) edit service --namespace \(service.namespace) \(service.name)"
             return warning(

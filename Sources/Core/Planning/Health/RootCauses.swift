@@ -40,10 +40,15 @@ struct RootCauses {
     private var byCause: [Address: [String: Int]] = [:]
     /// The fault that best explains an API that isn't ready.
     private var apiFault: Int?
-    /// The fault of a node that is down, for each namespace with pods on it.
+    /// The fault of a node that is down, for each namespace with pods on it, or that of a pool that takes none of its pods.
     private var namespaceFaults: [String: Int] = [:]
     private var workerFault: Int?
     private var schedulingFault: Int?
+    private var fullEtcd: Int?
+    private var lostBindings: Int?
+    private var closedPool: Int?
+    /// The problem of each add-on whose objects were deleted.
+    private var lostObjects: [Address: Int] = [:]
     /// The problem of each node that keeps failing to start pods.
     private var startFaults: [String: Int] = [:]
 
@@ -61,7 +66,14 @@ struct RootCauses {
             byAddress[finding.address] = index
             byCondition[finding.condition, default: [:]][finding.address] = index
             byCause[finding.address, default: [:]][finding.problem.cause] = index
-            if finding.problem.kind == .podStarts { startFaults[finding.address.name] = index }
+            switch finding.problem.kind {
+            case .podStarts?: startFaults[finding.address.name] = index
+            case .fullEtcd?: fullEtcd = index
+            case .lostBindings?: lostBindings = index
+            case .closedPool?: closedPool = index
+            case .lostObjects?: lostObjects[finding.address] = index
+            default: break
+            }
         }
         apiFault = controlPlaneFault
         schedulingFault = findings.firstIndex { [.scheduling, .controller(.scheduler)].contains($0.problem.kind) }
@@ -69,7 +81,7 @@ struct RootCauses {
         for machine in state.machines.values where machine.isNode { outages[machine.name] = outage(of: machine.name) }
         workerFault = outages.filter { state.machines[$0.key]?.role == .worker }.values.min()
         for pod in allPods {
-            guard let fault = outages[pod.node ?? ""] else { continue }
+            guard let fault = pod.isUnschedulable ? closedPool : outages[pod.node ?? ""] else { continue }
             namespaceFaults[pod.namespace] = min(fault, namespaceFaults[pod.namespace] ?? fault)
         }
     }
@@ -86,7 +98,8 @@ struct RootCauses {
             if index == apiRoot || apiRoot != nil && findings[index].address.kind == .secrets { return (1, index) }
             // Any other remedy for an unfinished change has to wait for this one.
             if condition == .applications { return (1, index) }
-            return (Self.symptoms.contains(condition) ? 4 : group.count > 1 ? 2 : 3, index)
+            let isSymptom = Self.symptoms.contains(condition) && findings[index].problem.kind != .lostObjects
+            return (isSymptom ? 4 : group.count > 1 ? 2 : 3, index)
         }
         var order = ranks.sorted { $0 < $1 }.map(\.index)
         // A keeper reports that it holds back only while something else is wrong.
@@ -135,6 +148,9 @@ struct RootCauses {
             return state.desired.spec.keeper == nil ? nil : totalOutage ?? apiFault
         }
         if let totalOutage { return totalOutage }
+        if finding.problem.kind == .fullEtcd { return fullEtcd }
+        // The nodes drop a deleted Service at different times.
+        if finding.problem.kind == .silentDNS, let lost = lostObjects[Address(.addon, AddonSpec.dns)] { return lost }
         switch address.kind {
         case .pod: return cause(ofPod: address.name)
         case .host, .service, .etcd, .node, .route:
@@ -166,14 +182,17 @@ struct RootCauses {
             let service = fault(of: .kubelet, on: name) ?? dependencyFault(of: .kubelet, on: name)
             // A control plane machine's kubelet has its own API server authorize each request, and its kube-proxy watches that server.
             let path = finding.condition == .traffic ? networkFault ?? fault(of: .apiserver, on: name) : nil
-            return outage(of: name) ?? service ?? damage(on: name) ?? path
+            // A full disk or a hung daemon keeps pods from starting and stopping, and a broken kube-proxy closes node ports.
+            let room = finding.problem.kind == .podStarts ? find(.capacity, Address(.host, name)) : nil
+            let daemon = finding.condition == .traffic ? nil : find(.traffic, address)
+            return outage(of: name) ?? service ?? damage(on: name) ?? path ?? room ?? daemon
         default: return nil
         }
     }
 
     private func cause(ofPod title: String) -> Int? {
         guard let pod = pods[title] else { return nil }
-        guard let node = pod.node else { return (pod.isStalled ? schedulingFault : nil) ?? workerFault }
+        guard let node = pod.node else { return (pod.isStalled ? schedulingFault : nil) ?? workerFault ?? closedPool }
         let start = pod.phase == "Pending" ? damage(on: node) ?? find(.capacity, Address(.host, node)) ?? startFaults[node] : nil
         if let fault = outage(of: node) ?? start ?? find(.traffic, Address(.node, node)) { return fault }
         // A pod that is still starting, without an error, probably replaces one on a node that is down.
@@ -191,8 +210,11 @@ struct RootCauses {
         if let apiFault { return apiFault }
         if finding.condition == .api { return networkFault }
         if case .controller(let unit) = finding.problem.kind {
-            return state.machines.controlPlane.compactMap { death(of: $0.name) ?? fault(of: unit, on: $0.name) }.min()
+            let own = state.machines.controlPlane.compactMap { death(of: $0.name) ?? fault(of: unit, on: $0.name) }.min()
+            return own ?? fullEtcd ?? lostBindings
         }
+        if finding.problem.kind == .scheduling, let fault = fullEtcd ?? lostBindings { return fault }
+        if let lost = lostObjects[finding.address] { return lost }
         // The cluster's DNS is queried through a login.
         let errors = finding.problem.kind == .lookup ? observation.cluster.names?.details ?? [] : []
         let refusing = observation.hosts.filter {
@@ -255,7 +277,9 @@ struct RootCauses {
         switch unit {
         case .kubelet: fault(of: .podBridge, on: machine) ?? fault(of: .containerd, on: machine)
         case .apiserver: stoppedEtcd(on: machine) ?? isolatedEtcd(on: machine)
-        case .apiAddress, .controllerManager, .scheduler: fault(of: .apiserver, on: machine)
+        case .apiAddress: fault(of: .apiserver, on: machine)
+        // These exit when they can't renew their leases.
+        case .controllerManager, .scheduler: fault(of: .apiserver, on: machine) ?? fullEtcd
         case .podBridge, .containerd, .proxy, .etcd, .etcdBackup: nil
         }
     }
@@ -277,7 +301,7 @@ struct RootCauses {
         let candidates: [Int?] = [
             first(death), first(expiry), first(stoppedEtcd), quorum,
             first { find(.services, Address(.service, "\($0)/\(NodeService.apiserver.rawValue)")) },
-            first { fault(of: .apiAddress, on: $0) }, networkFault, find(.api, cluster),
+            first { fault(of: .apiAddress, on: $0) }, fullEtcd, networkFault, find(.api, cluster),
         ]
         return candidates.lazy.compactMap(\.self).first
     }

@@ -94,7 +94,8 @@ extension Validation.View {
             }
             for error in view.errors {
                 let leader = views.first { $0.1.id == view.leader }?.0 ?? name
-                problems.add(address, "etcd says: \(error)", EtcdSpace.remedy(error, state, leader) ?? repair(.etcd, on: name))
+                let problem = Problem(address, "etcd says: \(error)", EtcdSpace.remedy(error, state, leader) ?? repair(.etcd, on: name))
+                problems.append(EtcdSpace.isFull(error) ? problem.marked(.fullEtcd) : problem)
             }
             for learner in view.members where learner.isLearner {
                 problems.add(address, "the member \(learner.name) is still a learner and cannot vote", update)

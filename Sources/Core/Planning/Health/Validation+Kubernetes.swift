@@ -161,7 +161,8 @@ extension Validation.View {
             return Problem(Address(.addon, addon.name), state ?? "the add-on is not installed", update)
         }
         for (name, objects) in (observation.cluster.lostObjects ?? [:]).sorted(by: { $0.key < $1.key }) {
-            problems.add(Address(.addon, name), "objects were deleted: \(objects.joined(separator: ", "))", update)
+            problems.append(
+                Problem(Address(.addon, name), "objects were deleted: \(objects.joined(separator: ", "))", update).marked(.lostObjects))
         }
         for (name, objects) in (observation.cluster.idleObjects ?? [:]).sorted(by: { $0.key < $1.key }) {
             problems += objects.map { Problem(Address(.addon, name), $0.cause, "\(state.kubectl) \($0.command)") }

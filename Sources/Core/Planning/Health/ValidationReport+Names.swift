@@ -3,7 +3,7 @@ extension ValidationReport.Condition {
     public enum Name: String, Codable, Sendable, CustomStringConvertible {
         case store, network, machines, logins, services, etcd, content, certificates, api, nodes, routes, addons
         case systemPods = "system-pods"
-        case controllers, extensions, traffic, capacity, clocks, checks, deep, applications, keeper, autoscaler, warnings
+        case controllers, extensions, traffic, published, capacity, clocks, checks, deep, applications, keeper, autoscaler, warnings
 
         public var description: String { rawValue }
     }
@@ -25,6 +25,11 @@ extension ValidationReport.Warning {
         case localBackups = "local-backups"
         case noKeeper = "no-keeper"
         case machineStatus = "machine-status"
+        case unreachableService = "unreachable-service"
+        case stuckDeletion = "stuck-deletion"
+        case taintedNode = "tainted-node"
+        case imagePull = "image-pull"
+        case unenforcedPolicy = "unenforced-policy"
 
         public var description: String { rawValue }
     }

@@ -24,14 +24,26 @@ public struct ValidationReport: Codable, Sendable, Equatable {
             case stoppedCluster, cordonedNode
             /// The spec has changed since the machine got its files.
             case outdatedContent
-            /// A node keeps failing to start pods.
+            /// A node keeps failing to start or stop pods.
             case podStarts
             /// Pods get no node, although the scheduler runs.
             case scheduling
             /// The scheduler or the controller manager doesn't work.
             case controller(NodeService)
+            /// The node has only just started, and the remedy says so.
+            case ofStartingNode
+            /// Etcd refuses writes.
+            case fullEtcd
+            /// Default roles or their bindings are missing.
+            case lostBindings
+            /// Objects of an add-on were deleted.
+            case lostObjects
+            /// Taints keep pods off every node of a pool.
+            case closedPool
             /// The keeper leaves the other problems to the operator.
             case heldKeeper
+            /// The DNS Service doesn't answer the pods of one node.
+            case silentDNS
             /// No name can be looked up through a machine's login.
             case lookup
             /// A webhook or an aggregated API has no working pod. The name is the Service's `NAMESPACE/NAME`, or the APIService's.
@@ -143,8 +155,8 @@ extension ValidationReport {
     /// - Parameter activity: A clause that names the command.
     public func during(_ activity: String) -> ValidationReport {
         let remedy: Advice = "wait for the running command: \(slipway: "validate cluster \(cluster) --wait 10m")"
-        // A rolling update waits for these conditions and can't repair them, so their own remedies must stay visible.
-        let awaited: Set<Condition.Name> = [.controllers, .extensions, .traffic, .capacity, .clocks]
+        // A rolling update depends on these conditions and can't repair them, so their own remedies must stay visible.
+        let awaited: Set<Condition.Name> = [.controllers, .extensions, .traffic, .published, .capacity, .clocks]
         var report = replacingRemedies { awaited.contains($0) ? "the running command may cause this; if it lasts, \($1.remedy)" : remedy }
         let running = Warning(name: .running, address: Address(.cluster, cluster), cause: activity, remedy: remedy)
         report.warnings = [running] + warnings.filter { ![.unfinished, .pendingRoll].contains($0.name) }

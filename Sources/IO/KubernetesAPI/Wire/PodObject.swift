@@ -164,6 +164,7 @@ extension PodObject {
         traits.rules = schedulingRules
         traits.readySince = readySince
         traits.unreadySince = unreadySince
+        traits.deletionTime = metadata.deletionTimestamp.flatMap { try? Int(Date($0, strategy: .iso8601).timeIntervalSince1970) }
         if status?.containerStatuses?.contains(where: \.hasRestartedByItself) == true { traits.hasRestarted = true }
         return traits
     }
@@ -196,8 +197,10 @@ extension PodObject {
             unschedulable: status?.conditions?.first { $0.type == "PodScheduled" && $0.status == "False" }?.message)
         if status?.phase == "Pending", status?.podIP == nil { details.sandboxSettings = sandboxSettings }
         details.uncreatedImage = containers.first { $0.state?.waiting?.reason == "CreateContainerError" }?.image
+        details.unpulledImage = containers.first { ["ErrImagePull", "ImagePullBackOff"].contains($0.state?.waiting?.reason) }?.image
         details.forwardedPorts = forwardedPorts
-        let isOrdinary = details.sandboxSettings == nil && details.uncreatedImage == nil && details.forwardedPorts == nil
+        let isStarting = details.sandboxSettings != nil || details.uncreatedImage != nil || details.unpulledImage != nil
+        let isOrdinary = !isStarting && details.forwardedPorts == nil
         return isOrdinary && details == PodObservation.Details() ? nil : details
     }
 

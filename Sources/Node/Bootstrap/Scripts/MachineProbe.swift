@@ -121,7 +121,7 @@ public struct MachineProbe: Sendable {
 
     private var disks: [String] {
         guard testsItself else { return [] }
-        return ["/var/lib/kubelet", "/var/lib/containerd", "/var/log"] + (role == .controlPlane ? [NodePaths.etcdData] : [])
+        return ["/var/lib/kubelet", "/var/lib/containerd", "/var/log", "/run"] + (role == .controlPlane ? [NodePaths.etcdData] : [])
     }
 
     private static func isWatched(_ unit: String) -> Bool {
@@ -207,6 +207,8 @@ extension MachineProbe {
         public var isKubeletListening = true
         /// The restart count of each unit that keeps restarting, by name without the suffix.
         public var restarting: [String: Int] = [:]
+        /// The units that started in the last 45 seconds, by name without the suffix.
+        public var started: Set<String> = []
         /// The seconds since kubelet started.
         public var uptime: Int?
         public var forwards = true
@@ -256,6 +258,7 @@ extension MachineProbe {
                 case ("bridge-filter", 2): filtersBridge = false
                 case ("down", 2): isKubeletListening = false
                 case ("restarting", 3): restarting[words[1]] = Int(words[2])
+                case ("started", 2): if MachineProbe.isWatched(words[1]) { started.insert(words[1]) }
                 case ("api-url", 2): reachesAPIURL = words[1] == "ok"
                 case ("foreign-api", 2):
                     if foreignAPIServers.count < 8, let address = IPv4Address(words[1]) { foreignAPIServers.append(address) }

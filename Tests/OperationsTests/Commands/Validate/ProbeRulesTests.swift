@@ -32,7 +32,7 @@ import Testing
     }
 
     private static let cases: [([String: String], String?)] = [
-        (["w1": "peer w2 ok\ndns 10.96.0.10 0\ndisk /var/log rw 100 4096 0 0\naddresses 110", "w2": "time 1020"], nil),
+        (["w1": "peer w2 ok\ndns 10.96.0.10 0\ndisk /var/log rw 1000 4096 0 0\naddresses 110", "w2": "time 1020"], nil),
         (
             [
                 "w1": "peer w2 unreachable\npeer w3 ok", "w2": "peer w3 unreachable\npeer w1 unreachable\nservice failed",
@@ -59,9 +59,9 @@ import Testing
         (["w1": "dns 10.96.0.10 0\noutside failed"], "addon/dns: names outside the cluster"),
         (["w1": "time 1300"], "host/w1: its clock is about 5 minutes ahead of"),
         (["w1": "time 900"], "host/w1: its clock is about 2 minutes behind"),
-        (["w1": "disk /var/log ro 100 4096 50 100\ndisk /var/lib/kubelet ro 100 4096 50 100"], "host/w1: /var/log is read-only"),
-        (["w1": "disk /var/log rw 100 4096 4 100"], "host/w1: the disk of /var/log is running out of inodes"),
-        (["cp": "disk /var/lib/etcd rw 100 4096 50 100"], "host/cp: etcd's disk is almost full"),
+        (["w1": "disk /var/log ro 1000 4096 50 100\ndisk /var/lib/kubelet ro 1000 4096 50 100"], "host/w1: /var/log is read-only"),
+        (["w1": "disk /var/log rw 1000 4096 4 100"], "host/w1: the disk of /var/log is running out of inodes"),
+        (["cp": "disk /var/lib/etcd rw 1000 4096 50 100"], "host/cp: etcd's disk is almost full"),
         (["w1": "addresses 253"], "host/w1: all pod addresses"),
         (["cp": "unit kube-scheduler failed 0 500"], "service/cp/kube-scheduler: it runs, but fails"),
         (["cp": "unit kube-controller-manager ok 40 1"], "service/cp/kube-controller-manager: it keeps restarting (40 times)"),

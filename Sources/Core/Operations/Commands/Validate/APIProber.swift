@@ -12,15 +12,14 @@ struct APIProber: Sendable {
     private typealias Test = @Sendable () async throws -> @Sendable (inout Probes.API) -> Void
 
     func basics(kubelets: [String], includesScheduling: Bool) async throws -> Probes.API {
-        try await results(of: [kubeletTest(kubelets)] + (includesScheduling ? schedulingTests + schedulingPermissionTests : []))
+        try await results(
+            of: [kubeletTest(kubelets)] + (includesScheduling ? schedulingTests(patience: nil) + schedulingPermissionTests : []))
     }
 
     func everything(
-        kubelets: [String], nodes: [NodeObservation], pods: [PodObservation], version: KubernetesVersion?, includesRoles: Bool,
+        kubelets: [String], nodes: [NodeObservation], pods: [PodObservation], includesRoles: Bool,
         errors: @escaping @Sendable () async throws -> APIErrors
     ) async throws -> Probes.API {
-        // Older releases can't select Services by type.
-        let selector = version?.isAtLeast(1, 33) == true ? "?fieldSelector=spec.type%3DLoadBalancer" : ""
         let more: [Test] = [
             test(\.startEvents) { try await startEvents(of: pods) },
             queueTest(pods),
@@ -28,7 +27,8 @@ struct APIProber: Sendable {
             test(\.apiServices) {
                 try await items("/apis/apiregistration.k8s.io/v1/apiservices?labelSelector=!kube-aggregator.kubernetes.io/automanaged")
             },
-            test(\.loadBalancers) { try await items("/api/v1/services\(selector)").filter { $0["spec"]?["type"] == "LoadBalancer" } },
+            test(\.endingNamespaces) { try await endingNamespaces() },
+            bindingsTest,
             test(\.budgets) { try await access.disruptionBudgets() },
             test(\.pendingClaims) { try await pendingClaims(of: pods) },
             test(\.strandedVolumes) { try await strandedVolumes(of: pods, among: nodes) },
@@ -38,7 +38,8 @@ struct APIProber: Sendable {
             ["deployment", "daemon-set", "statefulset", "job", "endpointslice"].map(permissionTest(controller:))
             + [permissionTest(.proxy, user: "system:kube-proxy", resource: "services")]
         return try await results(
-            of: [reviewTests([kubeletTest(kubelets)] + schedulingPermissionTests + permissions)] + schedulingTests + more)
+            of: [reviewTests([kubeletTest(kubelets)] + schedulingPermissionTests + permissions)]
+                + schedulingTests(patience: Self.leaseRetry) + more)
     }
 
     /// Runs tests that need access reviews, as each request to a kubelet does. A webhook on every kind gets those too, and if it hangs,
@@ -54,8 +55,38 @@ struct APIProber: Sendable {
         }
     }
 
-    func namespacesWithNetworkPolicies() async throws -> Set<String> {
-        Set(try await items("/apis/networking.k8s.io/v1/networkpolicies").compactMap { $0["metadata"]?["namespace"]?.text })
+    func networkPolicies() async throws -> IngressPolicies {
+        IngressPolicies(try await items("/apis/networking.k8s.io/v1/networkpolicies"))
+    }
+
+    private var bindingsTest: Test {
+        {
+            let root = "/apis/rbac.authorization.k8s.io/v1"
+            guard let bindings = try await access.get(path: "\(root)/clusterrolebindings")?["items"] else { return { _ in } }
+            let lists = try await ["clusterroles", "namespaces/kube-system/rolebindings"].concurrentMap {
+                try await access.metadata(at: "\(root)/\($0)")
+            }
+            let missing = MissingBindings(roles: lists[0], bindings: bindings.elements, systemBindings: lists[1])
+            return { $0.missingBindings = missing }
+        }
+    }
+
+    /// Looks for the objects at fault in only a few namespaces, because each takes a list for every resource.
+    private func endingNamespaces() async throws -> [EndingNamespace] {
+        let all = try await items("/api/v1/namespaces?fieldSelector=status.phase%3DTerminating").compactMap(EndingNamespace.init)
+        let explained = try await all.prefix(10).concurrentMap(atOnce: 2) { namespace in
+            var namespace = namespace
+            for resource in namespace.resources.prefix(4) {
+                let (plural, group) = (resource.prefix { $0 != "." }, String(resource.drop { $0 != "." }.dropFirst()))
+                // Without the objects, the warning has the namespace's own status.
+                guard let root = try? await access.root(of: group),
+                    let objects = try? await access.metadata(at: "\(root)/namespaces/\(namespace.name)/\(plural)")
+                else { continue }
+                namespace.blockers += objects.compactMap { EndingNamespace.Blocker(resource: resource, metadata: $0) }
+            }
+            return namespace
+        }
+        return explained + all.dropFirst(explained.count)
     }
 
     private func results(of tests: [Test]) async throws -> Probes.API {
@@ -91,14 +122,26 @@ struct APIProber: Sendable {
         }
     }
 
-    private var schedulingTests: [Test] {
+    /// A candidate for a lease tries again after this long at the latest.
+    private static let leaseRetry = Duration.seconds(5)
+
+    private func leaseAge(of service: NodeService) async throws -> Double? {
+        let lease = try await access.get(path: "/apis/coordination.k8s.io/v1/namespaces/kube-system/leases/\(service.rawValue)")
+        // The fraction has six digits, and doesn't matter here.
+        let renewed = lease?["spec"]?["renewTime"]?.text.flatMap { try? Date("\($0.prefix(19))Z", strategy: .iso8601) }
+        return renewed.map(run.now().timeIntervalSince)
+    }
+
+    /// - Parameter patience: how long to wait before an expired lease is read again, as the fault that kept it from being renewed may be over.
+    private func schedulingTests(patience: Duration?) -> [Test] {
         let leases = ProbeRules.components.map { service -> Test in
             {
-                let lease = try await access.get(path: "/apis/coordination.k8s.io/v1/namespaces/kube-system/leases/\(service.rawValue)")
-                // The fraction has six digits, and doesn't matter here.
-                let renewed = lease?["spec"]?["renewTime"]?.text.flatMap { try? Date("\($0.prefix(19))Z", strategy: .iso8601) }
-                let age = renewed.map(run.now().timeIntervalSince)
-                return { $0.leaseAges[service] = age }
+                var age = try await leaseAge(of: service)
+                if let patience, age ?? 0 > ProbeRules.leaseTimeout {
+                    try await run.pause(patience)
+                    age = try await leaseAge(of: service)
+                }
+                return { [age] in $0.leaseAges[service] = age }
             }
         }
         let admission: Test = {

@@ -17,12 +17,12 @@ struct ExtensionProber: Sendable {
             let errors = try await reading.value
             let unreadable = tasks.start { try await unreadableResources(after: errors) }
             let live = closed.filter { webhook in !dead.contains { $0.service?.title == webhook.service?.title } }
-            let (failures, untested) = try await dryRuns(of: live, after: errors)
+            let (failures, slow, untested) = try await dryRuns(of: live, after: errors)
             let resources = try await unreadable.value
             return { api in
                 (api.webhooks, api.deadWebhooks, api.unreadableResources) = (webhooks, dead, resources)
                 api.webhookFailures.merge(failures) { $1 }
-                api.untestedWebhooks = untested
+                (api.slowWebhooks, api.untestedWebhooks) = (slow, untested)
             }
         }
     }
@@ -31,37 +31,38 @@ struct ExtensionProber: Sendable {
 
     private func hasReadyEndpoint(_ service: AdmissionWebhook.Service?) async throws -> Bool {
         guard let service, service.hasValidName else { return false }
-        let slices = "namespaces/\(service.namespace)/endpointslices?labelSelector=kubernetes.io/service-name%3D\(service.name)"
-        var list = try await access.get(path: "/apis/discovery.k8s.io/v1/\(slices)")
-        // Kubernetes 1.20 has only the beta version.
-        if list == nil { list = try await access.get(path: "/apis/discovery.k8s.io/v1beta1/\(slices)") }
-        let endpoints = (list?["items"]?.elements ?? []).flatMap { $0["endpoints"]?.elements ?? [] }
+        let slices = try await access.endpointSlices(matching: "kubernetes.io/service-name%3D\(service.name)", in: service.namespace)
+        let endpoints = slices.flatMap { $0["endpoints"]?.elements ?? [] }
         if endpoints.contains(where: { $0["conditions"]?["ready"] != false }) { return true }
         return try await access.get(path: service.path)?["spec"]?["type"] == "ExternalName"
     }
 
     private func dryRuns(of webhooks: [AdmissionWebhook], after errors: APIErrors) async throws -> (
-        failures: [String: String], untested: [AdmissionWebhook]
+        failures: [String: String], slow: [AdmissionWebhook], untested: [AdmissionWebhook]
     ) {
-        guard !webhooks.isEmpty else { return ([:], []) }
+        guard !webhooks.isEmpty else { return ([:], [], []) }
         let samples = WebhookSamples(namespaces: try await access.namespaceLabels())
         let requests = try await webhooks.concurrentMap(atOnce: 4) { webhook -> APIProbeRequest? in
             if let request = samples.request(reaching: webhook) { return request }
             return errors.failedWebhooks.contains(webhook.name) ? try await requestWithExistingObject(reaching: webhook, samples) : nil
         }
         let distinct = requests.compactMap(\.self).reduce(into: [APIProbeRequest]()) { if !$0.contains($1) { $0.append($1) } }
-        let refusals = try await distinct.concurrentMap(atOnce: 4) { try await access.probe($0) }.compactMap(\.self)
+        let refusals = try await distinct.concurrentMap(atOnce: 4) { try await access.probe($0) ?? "" }
         let failures = refusals.compactMap { refusal in APIProbeRequest.uncallableWebhook(in: refusal).map { ($0, refusal) } }
+        let timedOut = zip(distinct, refusals).filter { ProbeRules.isOutage($1) && APIProbeRequest.uncallableWebhook(in: $1) == nil }.map(
+            \.0)
+        let slow = zip(webhooks, requests).filter { $1.map(timedOut.contains) == true }.map(\.0)
         let silent = errors.failedWebhooks.subtracting(errors.answeringWebhooks)
         return (
-            Dictionary(failures) { first, _ in first }, zip(webhooks, requests).filter { $1 == nil && silent.contains($0.name) }.map(\.0)
+            Dictionary(failures) { first, _ in first }, slow,
+            zip(webhooks, requests).filter { $1 == nil && silent.contains($0.name) }.map(\.0)
         )
     }
 
     private func requestWithExistingObject(reaching webhook: AdmissionWebhook, _ samples: WebhookSamples) async throws -> APIProbeRequest? {
         for (group, resource) in WebhookSamples.resources(of: webhook) {
             // A list that fails has a test of its own.
-            guard let root = try await root(of: group), let list = try? await access.get(path: "\(root)/\(resource)?limit=20") else {
+            guard let root = try await access.root(of: group), let list = try? await access.get(path: "\(root)/\(resource)?limit=20") else {
                 continue
             }
             if let request = samples.request(reaching: webhook, among: list, group: group, resource: resource, root: root) {
@@ -72,12 +73,6 @@ struct ExtensionProber: Sendable {
     }
 
     // MARK: Conversion and storage
-
-    /// Returns the path of an API group's preferred version, or nil if the API doesn't serve the group.
-    private func root(of group: String) async throws -> String? {
-        guard !group.isEmpty else { return "/api/v1" }
-        return try await access.get(path: "/apis/\(group)")?["preferredVersion"]?["groupVersion"]?.text.map { "/apis/\($0)" }
-    }
 
     private func unreadableResources(after errors: APIErrors) async throws -> [Probes.UnreadableResource] {
         try await errors.unconverted.union(errors.unreadable).sorted().concurrentMap(atOnce: 4) { name -> Probes.UnreadableResource? in
@@ -96,9 +91,17 @@ struct ExtensionProber: Sendable {
     /// Returns no path for a resource that is no longer served.
     private func listPaths(of name: String, inAllVersions: Bool) async throws -> [String] {
         let (plural, group) = (name.prefix { $0 != "." }, String(name.drop { $0 != "." }.dropFirst()))
-        guard inAllVersions else { return try await root(of: group).map { ["\($0)/\(plural)"] } ?? [] }
+        guard inAllVersions else { return try await access.root(of: group).map { ["\($0)/\(plural)"] } ?? [] }
         let definition = try await access.get(path: "/apis/apiextensions.k8s.io/v1/customresourcedefinitions/\(name)")
         return (definition?["spec"]?["versions"]?.elements ?? []).filter { $0["served"] == true }.compactMap { $0["name"]?.text }
             .map { "/apis/\(group)/\($0)/\(plural)" }
+    }
+}
+
+extension ClusterAccess {
+    /// Returns the path of an API group's preferred version, or nil if the API doesn't serve the group.
+    func root(of group: String) async throws -> String? {
+        guard !group.isEmpty else { return "/api/v1" }
+        return try await get(path: "/apis/\(group)")?["preferredVersion"]?["groupVersion"]?.text.map { "/apis/\($0)" }
     }
 }

@@ -12,7 +12,8 @@ struct Prober: Sendable {
     private static let machineTimeout = Duration.seconds(30)
 
     /// Runs every test that adds information to the observation.
-    func probe(_ state: ClusterState, observation: Observation) async throws -> Probes {
+    /// - Parameter includesServices: whether to connect to the published Services too.
+    func probe(_ state: ClusterState, observation: Observation, includesServices: Bool = false) async throws -> Probes {
         let state = state.refreshed(by: observation.cloud)
         let networked = observation.networkedMachines(of: state)
         let reached = state.machines.values.filter { observation.hosts[$0.name]?.facts != nil }
@@ -22,23 +23,29 @@ struct Prober: Sendable {
                 for: reached, networked: [], spec: state.desired.spec, floatingAddress: state.floatingAddress, controlPlane: controlPlane)
             return try await probe(state, machines: { plan }, api: nil)
         }
-        let version = state.heldVersion ?? state.desired.spec.kubernetesVersion
         let api = APIProber(access: try await clients.api.access(state), run: run)
-        var probes = try await probe(
-            state,
-            machines: {
-                // If the policies can't be read, no pod is pinged.
-                let protected = (try? await api.namespacesWithNetworkPolicies()) ?? Set(pods.map(\.namespace))
-                return ProbePlan.probes(
-                    for: reached, networked: networked, spec: state.desired.spec, pods: pods, protectedNamespaces: protected,
-                    floatingAddress: state.floatingAddress, controlPlane: controlPlane)
-            },
-            api: {
-                try await api.everything(
-                    kubelets: networked.sorted(), nodes: observation.cluster.nodes, pods: pods, version: version,
-                    includesRoles: state.desired.spec.lists(addon: AddonSpec.podIdentityWebhook),
-                    errors: { try await errors(of: state, seen: observation) })
-            })
+        var probes = try await withChildTasks { tasks in
+            let policies = tasks.start { try await api.networkPolicies() }
+            let services: @Sendable () async throws -> ServiceProbes = {
+                try await ServiceProber(prober: self, api: api, state: state)
+                    .results(policies: policies.value, seen: observation, networked: networked)
+            }
+            return try await probe(
+                state,
+                machines: {
+                    // If the policies can't be read, no pod is pinged.
+                    let protected = (try? await policies.value.namespaces) ?? Set(pods.map(\.namespace))
+                    return ProbePlan.probes(
+                        for: reached, networked: networked, spec: state.desired.spec, pods: pods, protectedNamespaces: protected,
+                        floatingAddress: state.floatingAddress, controlPlane: controlPlane)
+                },
+                api: {
+                    try await api.everything(
+                        kubelets: networked.sorted(), nodes: observation.cluster.nodes, pods: pods,
+                        includesRoles: state.desired.spec.lists(addon: AddonSpec.podIdentityWebhook),
+                        errors: { try await errors(of: state, seen: observation) })
+                }, services: includesServices ? services : nil)
+        }
         probes.apiURLFailure = try await RunContext.waiting { try await apiURLFailure(of: state, witnesses: networked) }
         return probes
     }
@@ -75,11 +82,13 @@ struct Prober: Sendable {
     private enum Outcome: Sendable {
         case machine(String, Probes.Machine)
         case api(Probes.API)
+        case services(ServiceProbes)
         case failure(Address, String)
     }
 
     private func probe(
-        _ state: ClusterState, machines: @Sendable () async -> [String: MachineProbe], api: (@Sendable () async throws -> Probes.API)?
+        _ state: ClusterState, machines: @Sendable () async -> [String: MachineProbe], api: (@Sendable () async throws -> Probes.API)?,
+        services: (@Sendable () async throws -> ServiceProbes)? = nil
     ) async throws -> Probes {
         @Sendable func attempt(at address: Address, _ test: () async throws -> Outcome) async -> Outcome {
             do {
@@ -91,6 +100,7 @@ struct Prober: Sendable {
         return try await RunContext.waiting {
             await withTaskGroup(of: Outcome.self) { group in
                 if let api { group.addTask { await attempt(at: Address(.cluster, state.name)) { .api(try await api()) } } }
+                if let services { group.addTask { await attempt(at: Address(.network, state.name)) { .services(try await services()) } } }
                 for (name, probe) in await machines() {
                     group.addTask {
                         await attempt(at: Address(.host, name)) { .machine(name, try await result(of: probe, on: name, state: state)) }
@@ -101,6 +111,7 @@ struct Prober: Sendable {
                     switch outcome {
                     case .machine(let name, let machine): probes.machines[name] = machine
                     case .api(let api): probes.api = api
+                    case .services(let services): probes.services = services
                     case .failure(let address, let cause): probes.failures[address] = cause
                     }
                 }
@@ -110,12 +121,17 @@ struct Prober: Sendable {
     }
 
     func result(of probe: MachineProbe, on machine: String, state: ClusterState) async throws -> Probes.Machine {
-        let endpoint = try await clients.login.endpoint(machine, state: state)
         let sent = run.now()
-        let answer = try await clients.infrastructure.hosts.run(probe.script, on: endpoint, timeout: Self.machineTimeout)
+        let text = try await output(of: probe.script, on: machine, state: state)
+        return Probes.Machine(probe.result(from: text), sent: sent, received: run.now())
+    }
+
+    func output(of script: HostScript, on machine: String, state: ClusterState) async throws -> String {
+        let endpoint = try await clients.login.endpoint(machine, state: state)
+        let answer = try await clients.infrastructure.hosts.run(script, on: endpoint, timeout: Self.machineTimeout)
         guard answer.exitStatus == 0 else {
             throw SlipwayError(.failed, doing: "checking", cause: "the script ended with status \(answer.exitStatus): \(answer.errorText)")
         }
-        return Probes.Machine(probe.result(from: answer.text), sent: sent, received: run.now())
+        return answer.text
     }
 }

@@ -79,7 +79,7 @@ public struct ValidateCluster: Sendable {
             report.warnings += try await LastingWarnings(
                 state: state, spec: desired.spec, secrets: known, conditions: observation.cloud.hostConditions, context: context
             ).all()
-            report.warnings += notices
+            report.warnings += rules.warnings + notices
             if state.hasLostSecrets(secrets) {
                 // Only the cloud can be queried without secrets. The other conditions would report outages that don't exist.
                 report.conditions.removeAll { ![.network, .machines].contains($0.name) }
@@ -122,7 +122,7 @@ public struct ValidateCluster: Sendable {
             let notices = tasks.start {
                 try await CloudNotices(cloud: clients.infrastructure.cloud, state: state).warnings(on: observation.cloud)
             }
-            let probes = try await Prober(clients: clients, run: context.run).probe(state, observation: observation)
+            let probes = try await Prober(clients: clients, run: context.run).probe(state, observation: observation, includesServices: true)
             return (probes, try await notices.value)
         }
     }

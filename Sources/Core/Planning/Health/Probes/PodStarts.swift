@@ -5,7 +5,7 @@ public import struct Foundation.Date
 /// Finds the nodes that keep failing to start pods. An error's text doesn't say whether the node or the pod is at fault, so this compares
 /// the pods that fail with each other, and with those that run.
 public enum PodStarts {
-    enum Stage { case mount, sandbox, container }
+    enum Stage { case mount, sandbox, pull, container }
 
     struct Failure {
         var node: String
@@ -46,8 +46,7 @@ public enum PodStarts {
     static func failures(of pods: [PodObservation], events: [JSONValue], now: Int?) -> [Failure] {
         let all = sandboxFailures(of: pods, events: events) + containerFailures(of: pods, now: now)
         guard !all.isEmpty else { return [] }
-        var working: [Owner: Set<String>] = [:]
-        for pod in pods where pod.isServing { working[Owner(pod), default: []].insert(pod.node ?? "") }
+        let working = nodesByOwner(pods)
         return Dictionary(grouping: all, by: \.node).sorted { $0.key < $1.key }.compactMap { node, failures in
             let alike = Dictionary(grouping: failures, by: \.gist).sorted { $0.key < $1.key }.map(\.value)
             // A RuntimeClass may have been deleted since the other pods started.
@@ -55,6 +54,25 @@ public enum PodStarts {
             return comparable.first { working[Owner($0.pod)]?.contains { $0 != node } == true }
                 ?? alike.first(where: haveNothingInCommon)?.first
         }
+    }
+
+    /// Returns the pods whose node can't pull an image that pods of the same template run on another node. That node may have had the
+    /// image for long, so the registry may be at fault too.
+    static func pullFailures(of pods: [PodObservation], now: Int?) -> [Failure] {
+        guard let now else { return [] }
+        let failing = pods.filter { $0.details?.unpulledImage != nil && !$0.isEnding && Double(now - $0.created) >= minimumDuration }
+        guard !failing.isEmpty else { return [] }
+        let working = nodesByOwner(pods)
+        return failing.compactMap { pod in
+            guard let node = pod.node, working[Owner(pod)]?.contains(where: { $0 != node }) == true else { return nil }
+            return Failure(node: node, pod: pod, stage: .pull, message: pod.waiting ?? "")
+        }
+    }
+
+    private static func nodesByOwner(_ pods: [PodObservation]) -> [Owner: Set<String>] {
+        var nodes: [Owner: Set<String>] = [:]
+        for pod in pods where pod.isServing { nodes[Owner(pod), default: []].insert(pod.node ?? "") }
+        return nodes
     }
 
     /// Returns whether only their node can explain why these pods fail with the same error.

@@ -2,8 +2,6 @@ import ClusterModel
 
 /// The rules for webhooks and aggregated APIs, and for objects that the API can't read.
 extension ProbeRules {
-    private var cluster: Address { Address(.cluster, state.name) }
-
     func extensions() -> [Problem] {
         guard let api = probes.api else { return [] }
         var problems = api.deadWebhooks.map { webhook in
@@ -18,6 +16,13 @@ extension ProbeRules {
         for (name, error) in api.webhookFailures.sorted(by: { $0.key < $1.key }) where name != blamed && !namesDeadWebhook(error) {
             problems.add(
                 cluster, "the webhook \(name) refuses all requests, because the API can't call it: \(error)", webhookRemedy(for: error))
+        }
+        if let first = api.slowWebhooks.first, admissionOutage == nil {
+            let names = TerminalText.listed(api.slowWebhooks.map(\.name), atMost: 3)
+            problems.add(
+                cluster, "a dry run timed out that passes through the webhook \(names)",
+                "repair the webhook's server, or the route to it from the control plane; to see where it runs: "
+                    + "\(command: "\(state.kubectl) describe \(first.configuration)")")
         }
         for resource in api.unreadableResources where resource.needsConversion {
             problems.add(

@@ -3,25 +3,48 @@ import ClusterModel
 
 /// The faults of nodes that only their users' pods show.
 extension ProbeRules {
-    var podStarts: [Problem] {
-        let now = state.machines.controlPlane.compactMap { probes.machines[$0.name]?.result.time }.min()
-        return PodStarts.failures(of: pods, events: probes.api?.startEvents ?? [], now: now).map { failure in
-            let work =
-                switch failure.stage {
-                case .mount: "mount the volumes"
-                case .sandbox: "create the sandboxes"
-                case .container: "create the containers"
-                }
-            return Problem(
-                Address(.node, failure.node), "it keeps failing to \(work) of pods, such as \(failure.pod.title): \(failure.message)",
-                remedy(for: failure))
+    var podStarts: [Problem] { PodStarts.failures(of: pods, events: probes.api?.startEvents ?? [], now: now).map(problem) }
+
+    /// The problem of the only node that fails pulls, if it gets no answer for several images.
+    var failedPulls: [Problem] { nodeWithoutRegistries(among: PodStarts.pullFailures(of: pods, now: now)).map { [problem(of: $0)] } ?? [] }
+
+    var pullWarnings: [Warning] {
+        let failures = PodStarts.pullFailures(of: pods, now: now)
+        guard nodeWithoutRegistries(among: failures) == nil else { return [] }
+        return failures.uniqued(by: \.node).sorted { $0.node < $1.node }.map { failure in
+            warning(
+                .imagePull, at: Address(.node, failure.node),
+                "\(failure.node) can't pull the image of \(failure.pod.title), which other nodes run: \(failure.message)",
+                "check that the registry still has the image; if it does, \(remedy(for: failure))")
         }
+    }
+
+    private func nodeWithoutRegistries(among failures: [PodStarts.Failure]) -> PodStarts.Failure? {
+        // The errors of Go's resolver, its TCP and TLS clients, and a deadline.
+        let signs = ["dial tcp", "proxyconnect", "x509:", "TLS handshake", "i/o timeout", "deadline exceeded"]
+        let unanswered = failures.filter { signs.contains(where: $0.message.contains) }
+        guard Set(unanswered.map(\.node)).count == 1, Set(unanswered.map(\.pod.details?.unpulledImage)).count > 1 else { return nil }
+        return unanswered.first
+    }
+
+    private func problem(of failure: PodStarts.Failure) -> Problem {
+        let work =
+            switch failure.stage {
+            case .mount: "mount the volumes"
+            case .sandbox: "create the sandboxes"
+            case .pull: "pull the images"
+            case .container: "create the containers"
+            }
+        return Problem(
+            Address(.node, failure.node), "it keeps failing to \(work) of pods, such as \(failure.pod.title): \(failure.message)",
+            remedy(for: failure))
     }
 
     private func remedy(for failure: PodStarts.Failure) -> Advice {
         func log(of unit: NodeService) -> Advice {
             "read \(unit.rawValue)'s log: \(ssh(failure.node, "journalctl -u \(unit.rawValue) -n 50"))"
         }
+        if failure.stage == .pull { return "check the node's resolver, proxy and firewall, and \(log(of: .containerd))" }
         if failure.stage == .container {
             let replacement = state.machines[failure.node].flatMap(state.replacementAdvice)
             return "\(log(of: .containerd))\(replacement, after: "; if its images are damaged, ")"

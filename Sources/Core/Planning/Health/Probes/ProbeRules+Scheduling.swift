@@ -11,11 +11,9 @@ extension ProbeRules {
     var schedulingOutage: (condition: Condition.Name, problem: Problem)? {
         let machines = state.machines.controlPlane.map(\.name).sorted()
         let results = machines.compactMap { probes.machines[$0]?.result }
-        // The API servers stamp the pods, so this computer's clock doesn't matter.
-        guard let api = probes.api, let machine = machines.first, let now = results.compactMap(\.time).min() else { return nil }
+        guard let api = probes.api, let machine = machines.first, let now else { return nil }
         let waiting = pods.filter { $0.isStalled && api.queuedPods.contains($0.uid) && now - $0.created >= Self.bindingTimeout }
             .sorted { ($0.created, $0.title) < ($1.created, $1.title) }
-        let cluster = Address(.cluster, state.name)
         if let pod = waiting.first(where: { $0.bindingError?.contains("failed calling webhook") == true }), let error = pod.bindingError {
             guard !namesDeadWebhook(error) else { return nil }
             let cause = "pods such as \(pod.title) can't be scheduled: \(error)"

@@ -7,7 +7,7 @@ extension ProbeRules {
     public func adding(to report: ValidationReport) -> ValidationReport {
         var report = report.adding(conditions)
         let controllers = Set(report.conditions.filter { $0.name == .controllers }.flatMap(\.problems).map(\.address))
-        let podStarts = podStarts.map { $0.marked(.podStarts) }
+        let podStarts = (podStarts + failedPulls + unstoppedPods).map { $0.marked(.podStarts) }
         var symptoms: [Condition.Name: [Problem]] = [
             .services: restartLoops.filter { !controllers.contains($0.address) }, .api: apiAddress + damagedObjects, .nodes: podStarts,
             .traffic: sharedAddresses + closedHostPorts,
@@ -27,7 +27,19 @@ extension ProbeRules {
             report.conditions[index].passed = false
             report.isHealthy = false
         }
-        return namingDropIns(in: report)
+        return allowingForStarts(in: namingDropIns(in: report))
+    }
+
+    /// Returns the report with the advice to wait ahead of each remedy that restarts a unit which has only just started.
+    private func allowingForStarts(in report: ValidationReport) -> ValidationReport {
+        report.replacingRemedies { _, problem in
+            let restart = problem.remedy.logins.first { $0.command.starts(with: ["systemctl", "restart"]) }
+            guard let restart, let unit = restart.command.last, let result = probes.machines[restart.machine]?.result,
+                result.started.contains(unit), result.restarting[unit] == nil, problem.kind != .ofStartingNode
+            else { return problem.remedy }
+            return "\(unit) has just started, so check again: \(slipway: "validate cluster \(state.name) --wait 1m"); "
+                + "if this lasts, \(problem.remedy)"
+        }
     }
 
     /// The failures of the DNS Service and of its pods.
@@ -74,7 +86,6 @@ extension ProbeRules {
     }
 
     private var apiAddress: [Problem] {
-        let cluster = Address(.cluster, state.name)
         let controlPlane = state.machines.controlPlane.map(\.name).sorted()
         if let foreignAPIServer { return [foreignAPIServer] }
         if let addressConflict { return [addressConflict] }

@@ -27,7 +27,8 @@ extension ProbeRules {
         func report(_ machine: String, _ cause: String, _ remedy: Advice) {
             guard faulty.insert(machine).inserted else { return }
             let isStarting = probes.machines[machine]?.result.uptime.map { $0 < Self.startupTime } == true
-            problems.add(Address(.node, machine), cause, isStarting ? "it has just started; if this lasts, \(remedy)" : remedy)
+            let problem = Problem(Address(.node, machine), cause, isStarting ? "it has just started; if this lasts, \(remedy)" : remedy)
+            problems.append(isStarting ? problem.marked(.ofStartingNode) : problem)
         }
 
         for (machine, result) in results where !result.forwards {
@@ -132,7 +133,7 @@ extension ProbeRules {
     }
 
     /// Returns where to look for a filter that the symptom has already shown to exist.
-    private func firewallAdvice(on machines: [String]) -> Advice {
+    func firewallAdvice(on machines: [String]) -> Advice {
         droppedPackets(on: machines) ?? "to see its firewall: \(ssh(machines[0], "iptables-save -c"))"
     }
 
@@ -198,7 +199,8 @@ extension ProbeRules {
         var problems = failed.map { machine, _ in
             Problem(
                 Address(.node, machine), "its pods get no answer from the DNS Service over UDP",
-                "open UDP port 53; to see its firewall: \(ssh(machine, "iptables-save"))")
+                "open UDP port 53; to see its firewall: \(ssh(machine, "iptables-save"))"
+            ).marked(.silentDNS)
         }
         let lossy = asked.filter(\.result.losesQueries).map(\.machine)
         if failed.isEmpty, faulty.isEmpty, let first = lossy.first {

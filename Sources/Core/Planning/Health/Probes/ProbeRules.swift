@@ -5,6 +5,7 @@ public import ClusterModel
 public struct ProbeRules: Sendable {
     typealias Problem = ValidationReport.Problem
     typealias Condition = ValidationReport.Condition
+    typealias Warning = ValidationReport.Warning
 
     let state: ClusterState
     let probes: Probes
@@ -23,13 +24,14 @@ public struct ProbeRules: Sendable {
         var all: [Condition] = []
         if probes.api != nil {
             let controllers =
-                Self.components.flatMap { unit in problems(of: unit).map { $0.marked(.controller(unit)) } }
+                lostBindings + Self.components.flatMap { unit in problems(of: unit).map { $0.marked(.controller(unit)) } }
                 + [permissionProblem(of: .proxy)].compactMap(\.self)
             all += [
                 Condition(.controllers, "the scheduler and the controllers have a leader", controllers),
                 Condition(.extensions, "webhooks and aggregated APIs answer", extensions()),
                 Condition(.traffic, trafficSummary, traffic()),
             ]
+            if !probes.services.all.isEmpty { all.append(published) }
         }
         if !probes.machines.isEmpty {
             all += [
@@ -46,6 +48,8 @@ public struct ProbeRules: Sendable {
         return all
     }
 
+    public var warnings: [ValidationReport.Warning] { serviceWarnings + stuckDeletions + taintedNodes + pullWarnings + unenforcedPolicies }
+
     /// Returns the problems that would keep pods from working on one machine.
     public func problems(of machine: String) -> [ValidationReport.Problem] {
         let addresses = [Address(.node, machine), Address(.host, machine)]
@@ -55,13 +59,22 @@ public struct ProbeRules: Sendable {
     /// The problems that would keep evicted pods from being replaced. One failing scheduler among several doesn't count.
     public var schedulingProblems: [ValidationReport.Problem] {
         let leaderless = Self.components.map(problems(of:)).filter { problems in
-            problems.count >= state.machines.controlPlane.count || problems.first?.address == Address(.cluster, state.name)
+            problems.count >= state.machines.controlPlane.count || problems.first?.address == cluster
         }
         return leaderless.flatMap(\.self) + [admissionOutage].compactMap(\.self)
     }
 
     var results: [(machine: String, result: MachineProbe.Result)] {
         probes.machines.sorted { $0.key < $1.key }.map { ($0.key, $0.value.result) }
+    }
+
+    var cluster: Address { Address(.cluster, state.name) }
+
+    /// The Unix time on the control plane. The API servers stamp objects, so this computer's clock doesn't matter.
+    var now: Int? { state.machines.controlPlane.compactMap { probes.machines[$0.name]?.result.time }.min() }
+
+    func warning(_ name: Warning.Name, at address: Address? = nil, _ cause: String, _ remedy: Advice) -> Warning {
+        Warning(name: name, address: address ?? cluster, cause: TerminalText.clean(cause), remedy: remedy)
     }
 
     func ssh(_ machine: String, _ command: ShellCommand) -> Advice { state.ssh(machine, command) }
@@ -79,7 +92,7 @@ public struct ProbeRules: Sendable {
     // MARK: Controllers
 
     /// Leases last 15 seconds, and a successor needs a few more to take over.
-    private static let leaseTimeout = 30.0
+    public static let leaseTimeout = 30.0
     /// A component that has just started waits for the old lease to expire.
     static let startupTime = 45
 
@@ -108,10 +121,28 @@ public struct ProbeRules: Sendable {
     }
 
     private func permissionProblem(of service: NodeService) -> Problem? {
-        guard let denial = probes.api?.missingPermissions[service], let machine = state.machines.controlPlane.first else { return nil }
-        return Problem(
-            Address(.cluster, state.name), "\(service.rawValue) has lost its permissions, so \(effect(of: service)): \(denial)",
-            "an API server restores the default roles when it starts: \(ssh(machine.name, "systemctl restart kube-apiserver"))")
+        guard let denial = probes.api?.missingPermissions[service], let remedy = restoreDefaultRoles else { return nil }
+        return Problem(cluster, "\(service.rawValue) has lost its permissions, so \(effect(of: service)): \(denial)", remedy)
+    }
+
+    private var restoreDefaultRoles: Advice? {
+        state.machines.controlPlane.first.map {
+            "an API server restores the default roles when it starts: \(ssh($0.name, "systemctl restart kube-apiserver"))"
+        }
+    }
+
+    private var lostBindings: [Problem] {
+        guard let missing = probes.api?.missingBindings, let remedy = restoreDefaultRoles else { return [] }
+        var problems: [Problem] = []
+        if !missing.defaults.isEmpty {
+            let names = TerminalText.listed(missing.defaults, atMost: 6)
+            problems.append(Problem(cluster, "default roles or their bindings were removed: \(names)", remedy).marked(.lostBindings))
+        }
+        for binding in missing.own {
+            problems.add(
+                cluster, "the ClusterRoleBinding \(binding.name) was deleted", "run: \(command: "\(state.kubectl) \(binding.creation)")")
+        }
+        return problems
     }
 
     private func leaderProblem(of service: NodeService, on machine: String?) -> Problem? {
@@ -120,7 +151,7 @@ public struct ProbeRules: Sendable {
         let age = api.leaseAges[service].map { $0 + (probes.referenceOffset(in: state)?.lowerBound ?? 0) }
         if let age, age <= Self.leaseTimeout { return nil }
         return Problem(
-            Address(.cluster, state.name),
+            cluster,
             "\(service.rawValue) has no leader, so \(effect(of: service)): its lease \(age == nil ? "is missing" : "has expired")",
             restart(service, on: machine))
     }
@@ -129,6 +160,7 @@ public struct ProbeRules: Sendable {
 
     /// Etcd preallocates its log in files of 64 MB, and stops if it can't.
     private static let etcdMinimumBytes = 256e6
+    private static let minimumBytes = 1e6
 
     private func capacity() -> [Problem] {
         var problems: [Problem] = []
@@ -146,6 +178,10 @@ public struct ProbeRules: Sendable {
             if let disk = result.disks.first(where: { $0.folder == NodePaths.etcdData && $0.freeBytes < Self.etcdMinimumBytes }) {
                 problems.add(address, "etcd's disk is almost full", "see what fills it: \(ssh(machine, "du -xhd 2 \(disk.folder)"))")
             }
+            if let disk = result.disks.first(where: { $0.folder != NodePaths.etcdData && $0.freeBytes < Self.minimumBytes }) {
+                problems.add(
+                    address, "the disk of \(disk.folder) is full", "see what fills it: \(ssh(machine, "du -axhd 2 -t 1M \(disk.folder)"))")
+            }
             // The network, bridge and broadcast addresses aren't given to pods.
             if let range = state.machines[machine]?.podCIDR, result.usedAddresses >= range.count - 3 {
                 problems.add(
@@ -153,26 +189,7 @@ public struct ProbeRules: Sendable {
                     "release those of pods that are gone: \(ssh(machine, script: RepairScript.staleLeases))")
             }
         }
-        return problems + closedPools()
-    }
-
-    /// Returns a problem for each pool in which every node has a taint that isn't in the spec.
-    private func closedPools() -> [Problem] {
-        let members = Dictionary(grouping: nodes.filter(\.takesPods)) { state.machines[$0.name]?.pool ?? "" }
-        return state.desired.spec.pools.compactMap { pool in
-            let blocking = (members[pool.name] ?? []).map { node -> Taint? in
-                guard let range = state.machines[node.name]?.podCIDR else { return nil }
-                let design = DesiredNode(podCIDR: range, labels: [:], taints: pool.taints)
-                return node.customMetadata(besides: design).taints.first { $0.effect != .preferNoSchedule }
-            }
-            guard !blocking.contains(nil), let taint = blocking.first ?? nil else { return nil }
-            let removal = "\(taint.key):\(taint.effect.rawValue)-".shellWord
-            return Problem(
-                Address(.cluster, state.name),
-                "no node of pool \(pool.name) takes pods: all have taints that aren't in the spec (\(taint))",
-                "add the taint to the pool's spec, or run: "
-                    + "\(state.kubectl) taint nodes --selector \(DesiredNodes.poolLabel)=\(pool.name) \(removal)")
-        }
+        return problems + closedPools
     }
 
     // MARK: Clocks

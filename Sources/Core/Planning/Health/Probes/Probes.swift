@@ -59,7 +59,10 @@ public struct Probes: Sendable {
         public var kubeletFailures: [String: String] = [:]
         /// A permission that the scheduler, the controller manager or kube-proxy needs, but lacks.
         public var missingPermissions: [NodeService: String] = [:]
-        public var loadBalancers: [JSONValue] = []
+        public var missingBindings = MissingBindings()
+        /// The webhooks that a dry run was sent to, if it timed out without naming one.
+        public var slowWebhooks: [AdmissionWebhook] = []
+        public var endingNamespaces: [EndingNamespace] = []
         public var budgets: [DisruptionBudget] = []
         /// The claims that unscheduled pods wait for, as `NAMESPACE/NAME`.
         public var pendingClaims: [String] = []
@@ -74,6 +77,7 @@ public struct Probes: Sendable {
     public var machines: [String: Machine] = [:]
     /// The results of the API tests, or nil if the API isn't ready.
     public var api: API?
+    public var services = ServiceProbes()
     /// Why the API doesn't answer at the address in users' kubeconfigs.
     public var apiURLFailure: String?
     /// Why a test couldn't run, by the address of its machine or cluster.
