@@ -235,4 +235,21 @@ import Testing
         let writes = scripts.matches(of: /echo (\d+) >(\/proc\/sys\/\S+)/).map { "\($0.2) \($0.1)" }
         #expect((tables + writes).sorted() == KernelSetting.all.map { "\($0.path) \($0.value)" })
     }
+
+    @Test(arguments: [("own", "own", false), ("other", "other", true), ("own", "other", true), ("peer", "peer", true)])
+    func kubeletsCertificateNeedsTheClustersAuthorityItsNameAndItsKey(certificate: String, key: String, isDamaged: Bool) async throws {
+        defer { root.remove() }
+        try await install()
+        // Kubelet doesn't start with a key that isn't its certificate's.
+        try root.write("#!/bin/sh\n", to: "bin/systemctl", mode: 0o755)
+        try await run(
+            """
+            set -e; mkdir -p /etc/kubernetes/pki; cd /etc/kubernetes/pki
+            new() { openssl req -x509 -newkey ed25519 -nodes -days 9 -subj /CN=$2 -keyout $1.key -out $1.crt $3; }
+            user=system:node:\(try Fixture.input(.worker).machine) signed='-CA ca.crt -CAkey ca.key'
+            new ca ca; new other $user; new own $user "$signed"; new peer ${user}0 "$signed"
+            cat \(certificate).crt \(key).key >/var/lib/kubelet/pki/kubelet-client-current.pem
+            """)
+        #expect(try await observe().damagedItems.map(\.kind) == (isDamaged ? [.certificate] : []))
+    }
 }

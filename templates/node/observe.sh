@@ -233,15 +233,19 @@ check_kubelet_certificate() {
     fi
 }
 
-# is_untrusted FILE: whether another authority has signed the certificate, or the key is another certificate's. Other checks judge its dates.
+# is_untrusted FILE: whether the certificate is from another authority, for another node or of another key. Other checks judge its dates.
 is_untrusted() {
-    openssl verify -no_check_time -purpose sslclient -trusted /etc/kubernetes/pki/ca.crt "$1" >/dev/null 2>&1
+    chain=$(openssl verify -show_chain -no_check_time -purpose sslclient -trusted /etc/kubernetes/pki/ca.crt "$1" 2>/dev/null)
     case $? in
+    0) ;;
     2) return 0 ;;
-    # A kubelet that runs has loaded the pair.
-    0) ! is_running kubelet.service && [ "$(openssl x509 -noout -pubkey -in "$1" 2>&1)" != "$(openssl pkey -pubout -in "$1" 2>&1)" ] ;;
     *) return 1 ;;
     esac
+    subject=${chain#*system:node:}
+    node=$(sed -n 's/.*--hostname-override=\([a-z0-9.-]*\).*/\1/p' /etc/systemd/system/kubelet.service 2>/dev/null)
+    [ -z "$node" ] || [ "${subject%%[!a-z0-9.-]*}" = "$node" ] || return 0
+    # A kubelet that runs has loaded the pair.
+    ! is_running kubelet.service && [ "$(openssl x509 -noout -pubkey -in "$1" 2>&1)" != "$(openssl pkey -pubout -in "$1" 2>&1)" ]
 }
 
 # A plugin such as Multus goes in front of Slipway's network on purpose. Its binary was then added to Slipway's plugins.

@@ -230,8 +230,10 @@ import Testing
         #expect(try await driver(cloud).perform(step, in: harness.context) == .changed)
         #expect(
             harness.log.all == [
-                "cloud.resizeMachine \(machine.name) local.large", "record machineResized \(machine.name) local.large",
+                "record machineIntended \(machine.name)", "cloud.resizeMachine \(machine.name) local.large",
+                "record machineResized \(machine.name) local.large",
             ], "\(harness.log.all)")
+        #expect(harness.state.machines[machine.name]?.formerInstanceType == "local.small")
     }
 
     /// Happens when a run is killed after the resize but before recording it.

@@ -367,6 +367,8 @@ import Testing
         scene.services = [Self.service(selecting: "app", "db")]
         #expect(try scene.lose("a").summary == "Service shop/db loses its last ready pod, and stays down")
         #expect(try scene.lose("a1").survives)
+        scene.services.append(Self.service(selecting: "app", "db").merging(["metadata": ["name": "reads"]]))
+        #expect(try scene.lose("a").decisiveFindings.map(\.subject) == ["Service shop/db", "Service shop/reads"])
     }
 
     @Test(arguments: [(1, true), (0, false), (nil, false)] as [(Int?, Bool)])

@@ -33,6 +33,13 @@ import Testing
         #expect(scene.report([api]).rootProblems.first?.remedy.commands.first?.runs(slipway: "validate cluster demo --wait 1m") == true)
     }
 
+    @Test mutating func controllerGetsTimeAfterARestartOfTheAPIServer() {
+        let problem = ValidationReport.Problem(Address(.service, "cp/kube-controller-manager"), "the service is activating", "see why")
+        scene.print("started kube-apiserver", on: "cp")
+        #expect(
+            scene.report([.init(.services, "", [problem])]).rootProblems.first?.remedy.text.hasPrefix("kube-apiserver has just") == true)
+    }
+
     @Test mutating func fullRunFolderIsNamed() {
         scene.print("disk /run rw 0 4096 900 1000", on: "w1")
         #expect(scene.causes == ["host/w1: the disk of /run is full"])

@@ -1,5 +1,6 @@
 import Bootstrap
 import ClusterModel
+import Foundation
 import Testing
 
 @testable import Planning
@@ -107,5 +108,38 @@ import Testing
         #expect(scene.causes.isEmpty)
         scene.probes.services.balancers = []
         #expect(scene.causes == ["cluster/demo: the cloud has no load balancer for the Service shop/web"])
+    }
+
+    @Test(arguments: ["ip", "hostname"]) mutating func onlyANewNameGetsTimeToWork(field: String) throws {
+        let entry: JSONValue = .object([field: field == "ip" ? "192.0.2.7" : "web.example.com"])
+        let created = Date(timeIntervalSince1970: Double(ProbeScene.now - 60)).formatted(.iso8601)
+        scene.state.desired.spec.cloud = CloudSpec(provider: .aws, aws: AWSCloudSpec(region: "eu-central-1"))
+        try publish(with: [
+            "metadata": ["creationTimestamp": .string(created)], "spec": ["type": "LoadBalancer"],
+            "status": ["loadBalancer": ["ingress": [entry]]],
+        ])
+        test { $0.node == nil }
+        let isName: Bool = field == "hostname"
+        #expect(scene.causes.isEmpty == isName && scene.warnings.isEmpty != isName)
+        #expect(scene.rules.published.summary == "0 of 1 Service reached")
+    }
+
+    @Test mutating func deletedServiceIsNotCounted() throws {
+        try publish()
+        try publish("api", nodePort: 30081)
+        test()
+        scene.probes.services.all.removeLast()
+        #expect(scene.rules.published.summary == "1 of 1 Service reached")
+    }
+
+    @Test mutating func misspelledTargetPortIsNotBlamedOnThePods() throws {
+        try publish()
+        let slice: JSONValue = [
+            "metadata": ["namespace": "shop", "labels": ["kubernetes.io/service-name": "web"]],
+            "endpoints": [["addresses": ["10.244.1.5"]]],
+        ]
+        let service = try #require(PublishedService(scene.probes.services.all[0].object.merging(["spec": ["selector": ["app": "web"]]])))
+        scene.probes.services.all = PublishedService.adding([slice], to: [service])
+        #expect(scene.rules.warnings.map { $0.remedy.text.hasPrefix("check that its targetPort") } == [true])
     }
 }

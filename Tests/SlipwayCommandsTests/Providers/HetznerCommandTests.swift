@@ -170,7 +170,7 @@ import Testing
             let pool = ["update.strategy=inPlace", "instanceType=cpx42", "otherInstanceTypes=[ccx23]"].map { "pools.nodes.\($0)" }
             try await subject.own.run("set cluster demo \(pool.joined(separator: " "))")
             try await subject.own.run("rolling-update cluster demo --yes")
-            #expect(try await subject.machines().values.sorted() == ["cpx32 fsn1 running", "ccx23 fsn1 running"])
+            #expect(try await subject.machines().values.sorted() == ["ccx23 fsn1 running", "cpx32 fsn1 running"])
             try await subject.own.run("validate cluster demo")
         }
     }

@@ -23,7 +23,7 @@ extension DamagedItem.Kind {
         case .addonImage: "images that Slipway imported are missing: \(names)"
         case .module: "the kernel module \(names) isn't loaded, so pods can't reach Services on their own node"
         case .sysctl: "kernel settings were changed: \(names)"
-        case .certificate: "kubelet's client certificate is missing, damaged or from another authority: \(names)"
+        case .certificate: "kubelet's client certificate is missing, damaged, or of another node or cluster: \(names)"
         case .strayNetwork: "another network's configuration takes precedence over Slipway's: \(names)"
         case .disabledUnit: "units are disabled, and won't start at the next boot: \(names)"
         case .stoppedUnit: "units are stopped: \(names)"

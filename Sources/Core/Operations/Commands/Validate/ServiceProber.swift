@@ -41,24 +41,26 @@ struct ServiceProber: Sendable {
     private func connecting(as plan: ServicePlan, _ start: ServiceProbes) async throws -> ServiceProbes {
         var probes = start
         probes.tested = plan.paths(to: probes.all)
-        let refused = try await closed(probes.tested.map { ($0.sources[0], $0.target) }, tries: 1)
-        let suspects = probes.tested.filter { refused[$0.sources[0]]?.contains($0.target) == true }
+        let first = plan.podConnections(behind: probes.tested, of: probes.all)
+        let refused = try await closed(probes.tested.map { ($0.sources[0], $0.target) } + first.map { ($0.source, $0.target) }, tries: 1)
+        let withClosedPods = Set(first.filter { refused[$0.source]?.contains($0.target) == true }.map(\.service))
+        let suspects = probes.tested.filter { withClosedPods.contains($0.service) || refused[$0.sources[0]]?.contains($0.target) == true }
         guard !suspects.isEmpty else { return probes }
 
         try await prober.run.pause(Self.settlingTime)
         let before = try await services()
         let paths = ServicePlan.steady(suspects, from: start.all, to: before)
-        let pods = plan.podTargets(behind: paths, of: before)
-        let again = try await closed(paths.flatMap { path in path.sources.map { ($0, path.target) } } + pods, tries: Self.tries)
+        let pods = plan.podConnections(behind: paths, of: before)
+        let connections = paths.flatMap { path in path.sources.map { ($0, path.target) } } + pods.map { ($0.source, $0.target) }
+        let again = try await closed(connections, tries: Self.tries)
         probes.all = try await services()
         let steady = ServicePlan.steady(paths, from: before, to: probes.all)
-        let failed = steady.filter { path in path.sources.allSatisfy { again[$0]?.contains(path.target) == true } }
         // A path that couldn't be tested twice counts as neither open nor closed.
         let unsettled = Set(suspects).subtracting(steady)
         probes.tested.removeAll(where: unsettled.contains)
-        probes.closed = Set(failed)
-        probes.closedPods = Set(
-            plan.podTargets(behind: steady, of: before).filter { again[$0.source]?.contains($0.target) == true }.map(\.target))
+        probes.closed = Set(steady.filter { path in path.sources.allSatisfy { again[$0]?.contains(path.target) == true } })
+        let steadyPods = plan.podConnections(behind: steady, of: before)
+        probes.closedPods = Set(steadyPods.filter { again[$0.source]?.contains($0.target) == true }.map(\.target))
         return probes
     }
 

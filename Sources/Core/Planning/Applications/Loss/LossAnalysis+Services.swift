@@ -50,8 +50,7 @@ extension LossAnalysis {
         let down = Set(loose.flatMap { servicesByPod[$0] ?? [] }).sorted().map { services[$0] }.filter { service in
             service.pods.allSatisfy(loose.contains)
         }
-        // An operator often has two Services for the same pods.
-        return down.uniqued(by: \.pods).map { service in
+        return down.map { service in
             let isExempt = service.pods.allSatisfy { allowsDowntime(pods[$0]) }
             let advice: Advice =
                 "run at least two of its pods, in different zones; "

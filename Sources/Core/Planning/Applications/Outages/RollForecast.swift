@@ -144,10 +144,22 @@ struct RollForecast {
         let leaving = changeSet.leaving.enumerated().filter(\.element.isCreated).map {
             ($1.entry.name, $1.condition.isRemovedFirst || $0 < changeSet.succeeded)
         }
-        for (name, isFirst) in leaving where isFirst { addTurn(of: name, successor: nil, input: input) }
+        let successors = Self.successors(of: leaving.map(\.0), in: changeSet)
+        for (name, isFirst) in leaving where isFirst { addTurn(of: name, successor: successors[name], input: input) }
         for swap in changeSet.swaps { addTurn(of: swap.old.entry.name, successor: swap.new.name, input: input) }
         for name in changeSet.changes.map(\.machine.entry.name) { addTurn(of: name, successor: name, input: input) }
-        for (name, isFirst) in leaving where !isFirst { addTurn(of: name, successor: nil, input: input) }
+        for (name, isFirst) in leaving where !isFirst { addTurn(of: name, successor: successors[name], input: input) }
+    }
+
+    /// Pairs machines that leave with the replacements that an earlier run created, and the others with new hosts.
+    private static func successors(of leaving: [String], in changeSet: PoolChanges) -> [String: String] {
+        var successors: [String: String] = [:]
+        for machine in changeSet.kept + changeSet.added {
+            if let old = machine.replaces { successors[old] = machine.name }
+        }
+        let unpaired = leaving.filter { successors[$0] == nil }
+        for (old, new) in zip(unpaired, changeSet.added.filter { $0.replaces == nil }) { successors[old] = new.name }
+        return successors
     }
 
     private mutating func addTurn(of machine: String, successor: String?, input: PlanningInput) {

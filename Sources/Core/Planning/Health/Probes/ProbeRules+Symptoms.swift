@@ -30,16 +30,27 @@ extension ProbeRules {
         return allowingForStarts(in: namingDropIns(in: report))
     }
 
-    /// Returns the report with the advice to wait ahead of each remedy that restarts a unit which has only just started.
+    /// Returns the report with the advice to wait ahead of each remedy for a unit that has only just started.
     private func allowingForStarts(in report: ValidationReport) -> ValidationReport {
         report.replacingRemedies { _, problem in
-            let restart = problem.remedy.logins.first { $0.command.starts(with: ["systemctl", "restart"]) }
-            guard let restart, let unit = restart.command.last, let result = probes.machines[restart.machine]?.result,
-                result.started.contains(unit), result.restarting[unit] == nil, problem.kind != .ofStartingNode
-            else { return problem.remedy }
+            guard let unit = startingUnit(behind: problem) else { return problem.remedy }
             return "\(unit) has just started, so check again: \(slipway: "validate cluster \(state.name) --wait 1m"); "
                 + "if this lasts, \(problem.remedy)"
         }
+    }
+
+    private func startingUnit(behind problem: Problem) -> String? {
+        let restart = problem.remedy.logins.first { $0.command.starts(with: ["systemctl", "restart"]) }
+        let machine = restart?.machine ?? problem.address.machine
+        // Waiting doesn't bring back what an update has to repair.
+        let needsUpdate = problem.remedy.commands.contains { $0.runs(slipway: "update cluster \(state.name) --yes") }
+        guard let unit = restart?.command.last ?? problem.address.unit, let result = probes.machines[machine]?.result,
+            result.restarting[unit] == nil, restart != nil || !needsUpdate, problem.kind != .ofStartingNode
+        else { return nil }
+        if result.started.contains(unit) { return unit }
+        // These exit when a restart of the API server costs them their leases, and systemd starts them again.
+        let server = NodeService.apiserver.rawValue
+        return restart == nil && Self.components.map(\.rawValue).contains(unit) && result.started.contains(server) ? server : nil
     }
 
     /// The failures of the DNS Service and of its pods.

@@ -22,17 +22,12 @@ extension ProbeRules {
         for service in services where !service.isLoadBalancer || !service.ingress.isEmpty {
             let own = service.nodePorts.sorted().flatMap { byPort[$0] ?? [] }
             if let worst = own.min(by: { $0.status < $1.status }), worst.status != .healthy {
-                report(worst, of: service, to: &found)
+                report(worst, of: service, isReached: tested[service.title] != nil, to: &found)
             } else if own.isEmpty, expectsCloudBalancer(service) {
                 found.problems.add(
                     cluster, "the cloud has no load balancer for the Service \(service.title)", recreateBalancer(of: service))
-            } else if let path = tested[service.title]?.first(where: probes.services.closed.contains),
-                (now ?? 0) - service.created >= Self.provisioningTime
-            {
-                found.problems.add(
-                    cluster,
-                    "the load balancer of the Service \(service.title) accepts no connection at \(path.target), although its pods do",
-                    "check its listeners and firewall, and the Service's events: \(describe(service))")
+            } else if let path = tested[service.title]?.first(where: probes.services.closed.contains) {
+                report(closed: path, of: service, to: &found)
             }
         }
         let known = Set(probes.services.all.flatMap(\.nodePorts))
@@ -44,6 +39,17 @@ extension ProbeRules {
                 ))
         }
     }
+
+    private func report(closed path: ServicePath, of service: PublishedService, to found: inout ServiceFindings) {
+        let cause = "the load balancer of the Service \(service.title) accepts no connection at \(path.target), although its pods do"
+        if IPv4Address(path.target.host) == nil, (now ?? 0) - service.created < Self.provisioningTime {
+            found.warnings.append(warning(.unreachableService, cause, "a new name takes minutes to resolve; \(checkAgain)"))
+        } else {
+            found.problems.add(cluster, cause, "check its listeners and firewall, and the Service's events: \(describe(service))")
+        }
+    }
+
+    private var checkAgain: Advice { "check again: \(slipway: "validate cluster \(state.name)")" }
 
     private func recreateBalancer(of service: PublishedService) -> Advice {
         let change = "slipway.dev/changed=\(service.object["metadata"]?["resourceVersion"]?.text ?? "1")"
@@ -58,7 +64,8 @@ extension ProbeRules {
             && spec.lists(addon: AddonSpec.loadBalancer) && !spec.lists(addon: AddonSpec.loadBalancerController)
     }
 
-    private func report(_ balancer: BalancerHealth, of service: PublishedService, to found: inout ServiceFindings) {
+    /// - Parameter isReached: whether a connection has shown that the Service's pods listen.
+    private func report(_ balancer: BalancerHealth, of service: PublishedService, isReached: Bool, to found: inout ServiceFindings) {
         let subject = "the load balancer \(balancer.name) of the Service \(service.title)"
         switch balancer.status {
         case .healthy, .starting: break
@@ -72,9 +79,9 @@ extension ProbeRules {
             if hasOnlyNewPods(service) {
                 found.warnings.append(
                     warning(
-                        .unreachableService, cause, "its pods have just started; check again: \(slipway: "validate cluster \(state.name)")")
+                        .unreachableService, cause, "its pods have just started; \(checkAgain)")
                 )
-            } else if balancer.checksApplication {
+            } else if balancer.checksApplication || !isReached {
                 found.warnings.append(warning(.unreachableService, cause, remedy))
             } else {
                 found.problems.add(cluster, cause, remedy)

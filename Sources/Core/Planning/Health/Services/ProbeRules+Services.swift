@@ -9,10 +9,11 @@ extension ProbeRules {
     }
 
     var published: Condition {
-        let (count, tested) = (probes.services.all.count, Set(probes.services.tested.map(\.service)))
-        let reached = Set(probes.services.tested.filter { !probes.services.closed.contains($0) }.map(\.service))
-        var summary = "\(reached.count) of \(TerminalText.counted(count, "Service")) reached"
-        let skipped = probes.services.all.map(\.title).filter { !tested.contains($0) }
+        let titles = probes.services.all.map(\.title)
+        let tested = Set(probes.services.tested.map(\.service))
+        let reached = tested.intersection(titles).subtracting(probes.services.closed.map(\.service))
+        var summary = "\(reached.count) of \(TerminalText.counted(titles.count, "Service")) reached"
+        let skipped = titles.filter { !tested.contains($0) }
         if !skipped.isEmpty { summary += "; not checked: \(TerminalText.listed(skipped, atMost: 2))" }
         return Condition(.published, summary, serviceFindings.problems)
     }
@@ -36,6 +37,8 @@ extension ProbeRules {
         guard !probes.services.all.isEmpty else { return found }
         let plan = ServicePlan(state: state, nodes: nodes, pods: pods, networked: [], policies: probes.services.policies)
         let tested = Dictionary(grouping: probes.services.tested, by: \.service)
+        // The condition `traffic` reports a broken pod network.
+        let isExplained = hasNetworkFault
         var closedOnNodes: [ServicePath] = []
         var working: [PublishedService] = []
         for service in probes.services.all {
@@ -43,8 +46,7 @@ extension ProbeRules {
                 found.warnings.append(fault)
                 continue
             }
-            // The condition `traffic` reports a broken pod network.
-            guard !hasNetworkFault else { continue }
+            guard !isExplained else { continue }
             let paths = (tested[service.title] ?? []).filter { $0.node != nil }
             let closed = paths.filter(probes.services.closed.contains)
             if closed.isEmpty {
@@ -65,18 +67,26 @@ extension ProbeRules {
         let subject = "the published Service \(service.title)"
         if let port = service.ports.first(where: { service.endpoints(of: $0.name).isEmpty }) {
             let selector = (service.object["spec"]?["selector"]?.members ?? [:]).map { "\($0.key)=\($0.value.text ?? "")" }.sorted()
-            guard service.endpoints.isEmpty, !selector.isEmpty else {
+            guard !service.hasReadyPods, !selector.isEmpty else {
                 return warning(
-                    .unreachableService, "\(subject) has no ready pod for its port \(port.port)", "check its ports: \(describe(service))")
+                    .unreachableService, "\(subject) has no ready pod for its port \(port.port)",
+                    "check that its targetPort is one of the pods' ports: \(describe(service))")
             }
             let command: ShellCommand =
                 "\(state.kubectl) get pods --namespace \(service.namespace) --selector \(selector.joined(separator: ","))"
             return warning(.unreachableService, "\(subject) has no ready pod", "check its pods: \(command: command)")
         }
         if let endpoint = service.endpoints.first(where: { $0.target.map(probes.services.closedPods.contains) == true }) {
-            let backend = endpoint.pod.map { "its ready pod \($0)" } ?? "its endpoint \(endpoint.address)"
+            let cause = "\(subject) leads to port \(endpoint.port), on which"
+            guard let pod = endpoint.pod else {
+                let label = "kubernetes.io/service-name=\(service.name)"
+                return warning(
+                    .unreachableService, "\(cause) its endpoint \(endpoint.address) accepts no connection",
+                    "check its endpoints: \(command: "\(state.kubectl) get endpointslices --namespace \(service.namespace) --selector \(label)")"
+                )
+            }
             return warning(
-                .unreachableService, "\(subject) leads to port \(endpoint.port), on which \(backend) accepts no connection",
+                .unreachableService, "\(cause) its ready pod \(pod) accepts no connection",
                 "compare its targetPort with the port that the pod listens on: \(describe(service))")
         }
         guard let port = service.ports.first(where: { $0.isTCP && plan.access(to: $0, of: service) == .nobody }) else { return nil }

@@ -29,6 +29,8 @@ public struct PublishedService: Sendable {
     /// The names and addresses of its load balancer.
     let ingress: [String]
     private(set) var endpoints: [Endpoint] = []
+    /// True even if the pods have none of the ports that it names.
+    private(set) var hasReadyPods = false
 
     /// Returns nil for any other Service, and for one that is being deleted.
     public init?(_ object: JSONValue) {
@@ -55,12 +57,17 @@ public struct PublishedService: Sendable {
         return services.map { service in
             var service = service
             service.endpoints = (byService[service.title] ?? []).flatMap(endpoints).sorted { ($0.address, $0.port) < ($1.address, $1.port) }
+            service.hasReadyPods = byService[service.title]?.contains { !readyEntries(of: $0).isEmpty } == true
             return service
         }
     }
 
+    private static func readyEntries(of slice: JSONValue) -> [JSONValue] {
+        (slice["endpoints"]?.elements ?? []).filter { $0["conditions"]?["ready"] != false }
+    }
+
     private static func endpoints(of slice: JSONValue) -> [Endpoint] {
-        let ready = (slice["endpoints"]?.elements ?? []).filter { $0["conditions"]?["ready"] != false }
+        let ready = readyEntries(of: slice)
         return (slice["ports"]?.elements ?? []).flatMap { port in
             ready.map { endpoint in
                 // Kubernetes 1.20 names the node only in the topology.

@@ -4,13 +4,20 @@ public import ClusterModel
 /// One way in which users reach a port of a Service.
 public struct ServicePath: Sendable, Hashable {
     /// `NAMESPACE/NAME`
-    let service: String
+    public let service: String
     let portName: String
     /// The node whose port it is, or nil for the load balancer's.
     let node: String?
     public let target: ConnectionProbe.Target
     /// The machines that connect to it: one, and a second if that fails.
     public let sources: [String]
+}
+
+/// A connection straight to one of a Service's pods.
+public struct PodConnection: Sendable {
+    public let service: String
+    public let source: String
+    public let target: ConnectionProbe.Target
 }
 
 /// The results of connecting to the published Services.
@@ -80,14 +87,13 @@ public struct ServicePlan: Sendable {
     }
 
     /// Returns the connections that show whether the pods behind these paths listen. A policy never keeps a node from its own pods.
-    public func podTargets(behind paths: [ServicePath], of services: [PublishedService]) -> [(
-        source: String, target: ConnectionProbe.Target
-    )] {
+    public func podConnections(behind paths: [ServicePath], of services: [PublishedService]) -> [PodConnection] {
         let byTitle = services.keyed(by: \.title)
-        return paths.uniqued { [$0.service, $0.portName, byTitle[$0.service]?.isLocal == true ? $0.node : nil] }.flatMap { path in
-            (byTitle[path.service]?.endpoints(behind: path) ?? []).prefix(Self.podsPerPort).compactMap { endpoint in
-                guard let source = endpoint.node ?? path.sources.first, let target = endpoint.target else { return nil }
-                return (source, target)
+        return paths.uniqued { [$0.service, $0.portName] }.flatMap { path -> [PodConnection] in
+            guard let service = byTitle[path.service] else { return [] }
+            // With a local policy, each node's path ends at other pods.
+            return service.endpoints(of: path.portName).prefix(service.isLocal ? .max : Self.podsPerPort).compactMap { endpoint in
+                endpoint.target.map { PodConnection(service: path.service, source: endpoint.node ?? path.sources[0], target: $0) }
             }
         }
     }
@@ -142,12 +148,6 @@ public struct ServicePlan: Sendable {
         let isAddress = IPv4Address(target.host) != nil
         guard isAddress ? !service.isLocal : spec.hasEgress, spec.proxy == nil else { return nil }
         return ServicePath(service: service.title, portName: port.name, node: nil, target: target, sources: Array(controlPlane.prefix(2)))
-    }
-}
-
-extension PublishedService {
-    func endpoints(behind path: ServicePath) -> [Endpoint] {
-        endpoints.filter { $0.portName == path.portName && (!isLocal || path.node == nil || $0.node == path.node) }
     }
 }
 
