@@ -44,6 +44,7 @@ import Testing
         ("version containerd v2.1.3", "error packages", "needs version 1"),
         ("firewall nftables inet filter", "error firewall", "the table inet filter"),
         ("unreadable-table filter", "error firewall", "the table ip filter"),
+        ("old-chain SLIPWAY-PORTS", "error owner", "rules of an earlier cluster"),
         ("flushes", "warning firewall", "each reload of nftables"),
         ("resolver /etc/resolv.conf", "warning system", "loopback"),
         ("cgroup memory", "error system", "cgroup controllers that are off: memory"),

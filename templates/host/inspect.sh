@@ -147,4 +147,6 @@ fi
 
 # iptables cannot list a table of its own name that has rules of nft, so nobody could take a node's rules out again.
 iptables-save 2>&1 | sed -n "s/^# Table .\(.*\)' is incompatible.*/unreadable-table \1/p"
+# Rules that were saved while an earlier cluster ran come back at the next boot.
+iptables-save -t mangle 2>/dev/null | sed -n 's/^:\(SLIPWAY-\(PORTS\|TUNNEL\|PODS\)\) .*/old-chain \1/p'
 if grep -qsE '^\s*flush ruleset' /etc/nftables.conf && systemctl is-active --quiet nftables.service 2>/dev/null; then echo flushes; fi

@@ -23,7 +23,8 @@ struct HostRules {
 
     var findings: [Finding] {
         let all: [[Finding]] = [
-            system, owner, address, ports, ranges, clock, resolver, sharedRules, firewalld, firewall, modules, packetQueue, cgroups,
+            system, owner, oldChains, address, ports, ranges, clock, resolver, sharedRules, firewalld, firewall, modules, packetQueue,
+            cgroups,
             packages, versions, size, folders,
         ]
         return all.flatMap(\.self)
@@ -80,6 +81,21 @@ struct HostRules {
             Finding(
                 .error, "owner", "it has another Kubernetes, etcd or container runtime: \(signs.joined(separator: "; "))",
                 remedy: "Slipway leaves that alone: remove it with its data, or use another host")
+        ]
+    }
+
+    /// These chains come before the owner's own rules, so opening a port wouldn't help.
+    private var oldChains: [Finding] {
+        let chains = facts.lines.all("old-chain")
+        guard !chains.isEmpty else { return [] }
+        let script = "for t in iptables ip6tables; do $t-save | grep -v SLIPWAY- | $t-restore; done"
+        return [
+            Finding(
+                .error, "owner",
+                "it has rules of an earlier cluster, which would drop this one's packets: \(chains.joined(separator: ", "))",
+                remedy:
+                    "take the lines with SLIPWAY- out of your saved rules, such as /etc/iptables/rules.v4, and out of the running ones: "
+                    + "\(command: "sudo sh -c \(script)")")
         ]
     }
 
