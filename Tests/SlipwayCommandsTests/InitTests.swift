@@ -36,4 +36,13 @@ import Testing
             #expect([64, 65].contains(run.code) && !shell.exists("cluster.yaml"), "\(run)")
         }
     }
+
+    @Test func hostsMayHaveAUserAndTheCommentedSettingsAreValid() async throws {
+        try await Shell.with { shell in
+            let text = await shell.run("init", "--cloud", "hosts", "--hosts", "ops@10.0.0.11", "--out", "-").output
+            let uncommented = text.replacing(/# (hosts:\n|  tunnel|access:|  api:)/) { String($0.1) }
+            #expect(text.contains("{address: 10.0.0.11, user: ops}") && uncommented.contains("\n      tunnel: {encryption: wireguard}"))
+            #expect(await shell.run("validate", "spec", "-f", "-", input: uncommented).messages == "the spec of cluster demo is valid\n")
+        }
+    }
 }

@@ -57,11 +57,11 @@ public struct StarterSpec: Sendable {
                 provider: \(provider.rawValue)
 
             """
-        return head + accessText + (needsHosts ? hostsText : machinesText) + backupsText + keeperText
+        return head + (needsHosts ? tunnelText : "") + accessText + (needsHosts ? hostsText : machinesText) + backupsText + keeperText
     }
 
     private var accessText: String {
-        guard needsAccess else { return access.isEmpty ? "" : apiAccessText }
+        guard needsAccess else { return needsHosts ? apiAccessText : "" }
         return """
               # Only these ranges can connect. List your public address, as in [203.0.113.7/32].
               access:
@@ -73,10 +73,27 @@ public struct StarterSpec: Sendable {
 
     /// Slipway leaves SSH to the owner of the hosts.
     private var apiAccessText: String {
+        guard !access.isEmpty else {
+            return """
+                  # If the hosts have public addresses, let only them and these ranges reach the API.
+                  # access:
+                  #   api: [203.0.113.7/32]
+
+                """
+        }
+        return """
+              # Only the hosts and these ranges can reach the API.
+              access:
+                api: \(Self.list(access))
+
+            """
+    }
+
+    private var tunnelText: String {
         """
-          # Only the hosts and these ranges can reach the API.
-          access:
-            api: \(Self.list(access))
+            # If others share the hosts' network, encrypt the pods' traffic. This can't be turned on later.
+            # hosts:
+            #   tunnel: {encryption: wireguard}
 
         """
     }
@@ -85,7 +102,7 @@ public struct StarterSpec: Sendable {
         """
           controlPlane:
             # Addresses, DNS names or SSH aliases. One is enough; three survive the loss of one.
-            hosts: \(Self.list(hosts))
+            hosts: [\(hosts.map(Self.entry).joined(separator: ", "))]
             # These hosts also run your workloads. Remove this line if you add a pool.
             taints: []
           # pools:
@@ -113,6 +130,12 @@ public struct StarterSpec: Sendable {
                   instanceType: \(type)
 
             """
+    }
+
+    /// A spec takes a user in front of a name, but an address needs a mapping for it.
+    private static func entry(forHost host: String) -> String {
+        guard let match = host.wholeMatch(of: /([^@]+)@([0-9.]+)/) else { return YAMLText.scalar(host) }
+        return "{address: \(match.2), user: \(YAMLText.scalar(String(match.1)))}"
     }
 
     private static func list(_ items: [String]) -> String { "[" + items.map { YAMLText.scalar($0) }.joined(separator: ", ") + "]" }
