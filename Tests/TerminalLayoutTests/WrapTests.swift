@@ -25,6 +25,8 @@ import Testing
     @Test func proseAboutAProgramIsWrapped() {
         #expect(
             wrap("this host has neither docker nor podman installed", width: 21) == "this host has neither\ndocker nor podman\ninstalled")
+        let rule = "ufw allow proto tcp from 10.0.0.0/24 to any port 6443"
+        #expect(wrap("for example: \(rule)", width: 20) == "for example:\n\(rule)")
         #expect(wrap("slipway doesn't run; it's old", width: 5) == "slipway doesn't run;\nit's\nold")
     }
 }

@@ -8,7 +8,7 @@ extension ShellCommand {
     /// The programs whose names also occur in prose. They begin a command only at the start of a clause.
     private static let ambiguousPrograms: Set<Substring> = [
         "aws", "chown", "curl", "docker", "eval", "firewall-cmd", "ip", "iptables", "modprobe", "nft", "podman", "ssh", "ssh-add", "sudo",
-        "sysctl", "terraform",
+        "sysctl", "terraform", "ufw",
     ]
 
     /// Splits a line of text at the spaces where it may be wrapped: all but those in a command, or before a quoted value or a store. A command

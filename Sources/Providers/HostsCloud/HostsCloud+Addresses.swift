@@ -40,7 +40,8 @@ extension HostsCloud {
         let hasSpare = (spec.controlPlane.hosts?.count ?? 0) > 1
         let giveBack: Advice =
             (isMissing
-                ? "give the host \(address) again, if need be as a second address (ip address add \(address)/32 dev LINK), and " : "")
+                ? "give the host \(address) again, if need be as a second address (ip address add \(address)/32 dev LINK); "
+                    + "a reboot undoes that command, so put the address into its network configuration too; then " : "")
             + "list it with {address: \(line.address), clusterAddress: \(address)}"
         if isOnlyControlPlane(member), isMissing || !hasSpare {
             return [
