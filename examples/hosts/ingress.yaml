@@ -57,6 +57,8 @@ spec:
             - --entryPoints.traefik.address=127.0.0.1:8082
             - --ping
             - --providers.kubernetesIngress
+            # Each Ingress shows this as its address, which tools such as Argo CD wait for. Replace it with a name of your hosts.
+            - --providers.kubernetesIngress.ingressEndpoint.hostname=ingress.invalid
           ports: [{name: http, containerPort: 80}, {name: https, containerPort: 443}]
           readinessProbe: {httpGet: {host: 127.0.0.1, path: /ping, port: 8082}, periodSeconds: 2}
           resources: {requests: {cpu: 50m, memory: 64Mi}}

@@ -72,6 +72,7 @@ struct RentedSiteStory {
         try await mock.on(.w1, "echo '\(try String(contentsOfFile: certificate, encoding: .utf8))' >/tmp/web.pem")
         try await cluster.kubectl("apply", "-f", "-", input: examples[1])
         try await expectSite(at: Host.controlPlane.map(\.address) + ["[\(Self.serverIPv6)]"])
+        try await cluster.kubectl("wait", "ingress/web", "--for", "jsonpath={.status.loadBalancer.ingress[0].hostname}=ingress.invalid")
     }
 
     private func expectSite(at addresses: [String]) async throws {
