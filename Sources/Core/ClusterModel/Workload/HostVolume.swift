@@ -5,6 +5,10 @@ public struct HostVolume: Sendable, Equatable {
     /// The annotation with which the user accepts a volume that has no data.
     public static let consentAnnotation = "slipway.dev/accept-empty"
 
+    /// The label with which the user names the address of the host that they have copied a volume's folder to.
+    public static let destinationLabel = "slipway.dev/copied-to"
+    public static let copiedListPath = "\(listPath)?labelSelector=\(destinationLabel)"
+
     /// Where a volume's data is.
     public struct Folder: Codable, Sendable, Equatable {
         /// The name of the PersistentVolume.
@@ -61,6 +65,8 @@ public struct HostVolume: Sendable, Equatable {
 
     public var acceptsEmpty: Bool { annotations[Self.consentAnnotation] == "true" }
 
+    public var destination: String? { object["metadata"]?["labels"]?[Self.destinationLabel]?.text }
+
     /// The mode with which to create the volume's folder, or nil if it is a file or a device. The provisioner lets any pod's user write.
     public var folderMode: String? {
         guard object["spec"]?["volumeMode"] != "Block", ["", "Directory", "DirectoryOrCreate"].contains(source?["type"]?.text ?? "") else {
@@ -69,12 +75,14 @@ public struct HostVolume: Sendable, Equatable {
         return annotations["pv.kubernetes.io/provisioned-by"] == nil ? "755" : "777"
     }
 
-    /// Returns an object with the same name, path and claim on another node. The user's consent counts only once.
+    /// Returns an object with the same name, path and claim on another node. The user's consent and destination count only once.
     public func copy(on node: String) -> JSONValue {
         var kept = annotations.filter { $0.key != Self.consentAnnotation }
         if kept[Self.nodeAnnotation] != nil { kept[Self.nodeAnnotation] = .string(node) }
         var metadata = object["metadata"]?.members ?? [:]
         metadata["annotations"] = kept.isEmpty ? nil : .object(kept)
+        let labels = (metadata["labels"]?.members ?? [:]).filter { $0.key != Self.destinationLabel }
+        metadata["labels"] = labels.isEmpty ? nil : .object(labels)
         var copy = object.merging(["spec": ["nodeAffinity": Self.affinity(to: node)]]).members
         copy["metadata"] = .object(metadata)
         return .object(copy)

@@ -188,11 +188,16 @@ public struct ClusterDriver: Driver {
         async throws -> Bool
     {
         guard let handover = VolumeHandover(of: node.name, state: state, cluster: cluster, login: machines) else { return false }
-        let (tookAny, isWaiting) = try await handover.adoptVolumes(context: context)
-        if isWaiting != (node.annotations[WaitingVolume.nodeAnnotation] != nil) {
+        var isMarked = node.annotations[WaitingVolume.nodeAnnotation] != nil
+        func mark(_ isWaiting: Bool) async throws {
+            guard isWaiting != isMarked else { return }
             let annotations: JSONValue = .object([WaitingVolume.nodeAnnotation: isWaiting ? "true" : .null])
             try await cluster.patchNode(node.name, ["metadata": ["annotations": annotations]])
+            isMarked = isWaiting
         }
+        // After a kill, only the annotation would bring the next run back to a node that already takes pods.
+        let (tookAny, isWaiting) = try await handover.adoptVolumes(context: context) { if node.isAdmitted { try await mark(true) } }
+        try await mark(isWaiting)
         return tookAny
     }
 

@@ -3,7 +3,8 @@ package import ClusterModel
 import Foundation
 import Planning
 
-/// Passes the volumes on an existing host from the node that it was to the node that it becomes, if their data is there.
+/// Passes the volumes on an existing host from the node that it was to the node that it becomes, if their data is there. The owner
+/// can also name another host, to which they have copied a volume.
 ///
 /// A volume's node affinity is immutable, so its object is deleted and created again. Its claim and its data aren't touched. A ConfigMap,
 /// which no node can write, holds the host's former node names in the meantime, and a copy of the object that is being replaced.
@@ -69,8 +70,9 @@ package struct VolumeHandover {
     }
 
     /// Gives the node the volumes that its host had before. Call this before the node accepts pods.
+    /// - Parameter beforeReplacing: called before a volume's object is deleted.
     /// - Returns: whether it took any, and whether some are left because their data is missing.
-    func adoptVolumes(context: StepContext) async throws -> (tookAny: Bool, isWaiting: Bool) {
+    func adoptVolumes(context: StepContext, beforeReplacing: () async throws -> Void) async throws -> (tookAny: Bool, isWaiting: Bool) {
         var (tookAny, isWaiting) = (false, false)
         for var record in try await records() {
             if let text = record.data["replacing"]?.text,
@@ -79,6 +81,7 @@ package struct VolumeHandover {
                 try await replace(volume)
             }
             let candidates = try await candidates(in: record)
+            if candidates.contains(where: \.isReady) { try await beforeReplacing() }
             for candidate in candidates where candidate.isReady { try await adopt(candidate, noting: &record, context: context) }
             let waiting = candidates.filter { !$0.isReady }.map { WaitingVolume($0.volume.folder, isReady: false) }
             for volume in waiting { context.warn(state.warning(about: volume, on: machine.design).text) }
@@ -147,7 +150,18 @@ package struct VolumeHandover {
             guard key == hostKey || !state.machines.values.contains(where: { $0.hostIdentity == key }) else { continue }
             if let record = try await record(of: key) { found.append(record) }
         }
+        // A copied volume needs a record too while it is replaced.
+        if !found.contains(where: isOwn), try await volumes(at: HostVolume.copiedListPath).contains(where: isCopiedHere) {
+            found.append(Record(hostKey: hostKey))
+        }
         return found
+    }
+
+    private func isOwn(_ record: Record) -> Bool { record.object == Record(hostKey: hostKey).object }
+
+    /// A volume whose node still exists may be in use, so a copy of it isn't current.
+    private func isCopiedHere(_ volume: HostVolume) -> Bool {
+        volume.destination != nil && volume.destination == machine.host?.address.description && state.machines[volume.node] == nil
     }
 
     private func record(of key: String) async throws -> Record? {
@@ -159,7 +173,7 @@ package struct VolumeHandover {
 
     private func candidates(in record: Record) async throws -> [Candidate] {
         let (former, empty) = (record.nodes.filter { state.machines[$0] == nil }, record.empty)
-        let left = try await volumes().filter { former.contains($0.node) }
+        let left = try await volumes().filter { $0.destination == nil ? former.contains($0.node) : isOwn(record) && isCopiedHere($0) }
         guard !left.isEmpty else { return [] }
         let filled = try await positionsWithData(left)
         return left.enumerated().map { Candidate(volume: $1, hasData: filled.contains($0), wasEmpty: empty.contains($1.uid)) }
@@ -171,8 +185,8 @@ package struct VolumeHandover {
         return VolumeData.positions(in: result.text)
     }
 
-    private func volumes() async throws -> [HostVolume] {
-        (try await cluster.get(path: HostVolume.listPath)?["items"]?.elements ?? []).compactMap(HostVolume.init)
+    private func volumes(at path: String = HostVolume.listPath) async throws -> [HostVolume] {
+        (try await cluster.get(path: path)?["items"]?.elements ?? []).compactMap(HostVolume.init)
     }
 
     private func save(_ record: Record) async throws { try await cluster.apply(record.object.merging(["data": .object(record.data)])) }

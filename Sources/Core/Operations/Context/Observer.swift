@@ -174,7 +174,14 @@ package struct Observer: Sendable {
     private func waitingVolumes(
         on nodes: [NodeObservation], _ access: any ClusterAccess, _ cloud: CloudObservation, state: ClusterState
     ) async -> [String: [WaitingVolume]]? {
-        let names = Set(nodes.filter { $0.annotations[WaitingVolume.nodeAnnotation] != nil }.map(\.name)).subtracting(cloud.silentMachines)
+        guard state.desired.spec.cloud.provider.traits.usesExistingHosts else { return nil }
+        let copied = (try? await access.get(path: HostVolume.copiedListPath)?["items"]?.elements) ?? []
+        let destinations = Set(copied.compactMap(HostVolume.init).filter { state.machines[$0.node] == nil }.compactMap(\.destination))
+        let expecting = nodes.filter { node in
+            node.annotations[WaitingVolume.nodeAnnotation] != nil
+                || state.machines[node.name]?.host.map { destinations.contains("\($0.address)") } == true
+        }
+        let names = Set(expecting.map(\.name)).subtracting(cloud.silentMachines)
         let found = try? await names.sorted().concurrentMap { name in
             (name, try? await VolumeHandover(of: name, state: state, cluster: access, login: login)?.waitingVolumes())
         }

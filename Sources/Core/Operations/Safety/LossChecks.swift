@@ -29,14 +29,21 @@ struct LossChecks {
         guard let first = volumes.first else { return nil }
         let causes = volumes.map { "the volume of claim \($0.namespace)/\($0.claim) is on the disk of \($0.nodes.joined(separator: ", "))" }
         let isOutOfReach = seen.cloud.silentMachines.isSuperset(of: volumes.flatMap(\.nodes))
+        let folder = state.desired.spec.cloud.provider.traits.usesExistingHosts ? first.folder : nil
         let remedy =
-            isOutOfReach
-            ? "bring the host back, or go on without the volume, whose data stays on the host"
-            : "copy the data and delete the claim, or allow its loss"
+            if isOutOfReach {
+                "bring the host back, or go on without the volume, whose data stays on the host"
+            } else if folder != nil {
+                "go on without the volume, which stops its pod and leaves its data on the host"
+            } else {
+                "copy the data and delete the claim, or allow its loss"
+            }
+        let newHosts = plan.newMachines.compactMap { $0.host?.address }
+        let copy = folder.map { state.adviceToCopy($0, to: newHosts.count == 1 ? newHosts[0] : nil) }
         let error = SlipwayError(
             .refused, at: first.nodes.first.map { Address(.node, $0) }, doing: "planning its removal",
             cause: causes.joined(separator: "; "),
-            hint: "\(remedy): \(command(with: [.deleteVolumes]))")
+            hint: "\(remedy): \(command(with: [.deleteVolumes]))\(copy, after: "; to start the pod again afterwards, ")")
         return .needsConsent([.deleteVolumes], error)
     }
 

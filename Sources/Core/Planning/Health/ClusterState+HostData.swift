@@ -13,6 +13,15 @@ extension ClusterState {
             + "then: \(slipway: "update cluster \(name) --yes")"
     }
 
+    /// Returns how to give a volume whose node is gone to another host.
+    /// - Parameter address: that host's address, if it is known.
+    public func adviceToCopy(_ folder: HostVolume.Folder, to address: IPv4Address?) -> Advice {
+        let host = address.map { "\($0)" }
+        let label: ShellCommand = "\(kubectl) label pv \(folder.volume) --overwrite \(HostVolume.destinationLabel)=\(host ?? "ADDRESS")"
+        return "copy \(TerminalText.clean(folder.path)) to the same path on \(host ?? "another host"), and say so: \(command: label); "
+            + "then: \(slipway: "update cluster \(name) --yes")"
+    }
+
     /// Returns how to clean a removed host that Slipway can't log in to.
     public func adviceToCleanByHand(_ address: String) -> Advice {
         "run slipway-clean-host --yes on it or erase its disk, then: \(slipway: "clean host \(name) \(address) --forget --yes")"

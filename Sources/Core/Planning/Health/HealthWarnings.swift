@@ -138,8 +138,14 @@ public struct HealthWarnings: Sendable {
                 let affinity = "to see the volume's node affinity: \(state.kubectl) describe pv"
                 guard volume.isOfMachine else { return warning(.strandedVolume, cause, "add a machine in the volume's zone; \(affinity)") }
                 let follows = volume.followsHost == true && desired.spec.cloud.provider.traits.usesExistingHosts
-                let rejoin = follows ? "list its host in the spec again and update the cluster; " : ""
-                return warning(.strandedVolume, cause, "\(rejoin)if its machine is gone for good, give the pod a new claim; \(affinity)")
+                guard follows else {
+                    return warning(.strandedVolume, cause, "if its machine is gone for good, give the pod a new claim; \(affinity)")
+                }
+                let copy = volume.folder.map { state.adviceToCopy($0, to: nil) }
+                return warning(
+                    .strandedVolume, cause,
+                    "list its host in the spec again and update the cluster\(copy, after: "; or "); if its data is gone, give the pod a new claim"
+                )
             }
     }
 

@@ -62,10 +62,12 @@ final class FleetSituation {
 
     var silentHostWarnings: [Advice] {
         let silent = input.observation.cloud.silentMachines
+        let catchUp: Advice? = all.contains(where: \.needsCreation) ? "\(slipway: "update cluster \(name) --yes")" : nil
         return (silentWorkers + controlPlane.filter(isHostDown)).map { machine in
             let effect = machine.design.role == .worker ? " and is left as it is" : ", which blocks changes to the control plane"
             let advice = machine.entry.flatMap { input.state.adviceForSilentHost(of: $0, among: silent) }
             return "\(machine.design.name) does not answer\(effect) (\(machine.unreachable ?? "not checked"))\(advice, after: "; ")"
+                + "\(catchUp, after: "; once it is back, its pods reach those of the new hosts only after: ")"
         }
     }
 

@@ -137,6 +137,56 @@ import Testing
         }
     }
 
+    /// The second call is the one after which only Slipway's record has the volume.
+    @Test(arguments: [nil, "api remove finalizers", "api apply PersistentVolume"])
+    func ownerNamesTheHostThatHasACopy(interruptedAt prefix: String?) async throws {
+        try await withVolumes { harness in
+            let (uid, spec) = (try await harness.uid, Self.cluster(["nodes": [Self.host(11)]]))
+            harness.simulator.network(uid) { network in
+                let label: JSONValue = ["metadata": ["labels": [HostVolume.destinationLabel: "192.0.2.11"]]]
+                network.objects["PersistentVolume/12"] = network.objects["PersistentVolume/12"]?.merging(label)
+                network.volumeData?[Harness.worker] = ["/data/11", "/data/12"]
+            }
+            // The volume's own node may still write to it.
+            #expect(try await harness.update(Self.cluster(["nodes": [Self.host(11), Self.host(12)]])).plan.isEmpty)
+            harness.simulator.network(uid) { $0.volumeData?[Harness.worker] = ["/data/11"] }
+            try await remove12(harness)
+            let waiting = try await harness.update(spec).plan
+            #expect(waiting.isEmpty && waiting.warnings.contains { $0.text.contains("no data in /data/12 on 192.0.2.11") })
+            expectVolumes(on: Self.unmoved, harness)
+
+            harness.simulator.network(uid) { $0.volumeData?[Harness.worker] = ["/data/11", "/data/12"] }
+            if let prefix {
+                harness.simulator.fail { call, isAfter in
+                    call.hasPrefix(prefix) && !isAfter ? SlipwayError(.failed, doing: "acting", cause: "killed") : nil
+                }
+                await #expect(throws: RunFailure.self) { _ = try await harness.update(spec) }
+                harness.simulator.fail(nil)
+            }
+            _ = try await harness.update(spec)
+            expectVolumes(on: [Harness.worker, Harness.worker], harness)
+            #expect(harness.simulator.with { $0.networks[uid]?.objects["PersistentVolume/12"]?["metadata"]?["labels"] } == nil)
+            #expect(try await harness.update(spec).plan.isEmpty)
+        }
+    }
+
+    @Test func planNamesTheHostThatTakesAnothersPlace() async throws {
+        try await Self.hosts.copy { harness in
+            let plan = try await harness.update(Self.cluster(["nodes": [Self.host(11), Self.host(13)]])).plan
+            #expect(plan.turns?.map { [$0.machine, $0.successor] } == [[Self.otherWorker, "demo-nodes-a-3"]])
+        }
+    }
+
+    @Test(arguments: [true, false]) func silentHostNeedsAnUpdateOnlyIfHostsJoin(isJoining: Bool) async throws {
+        try await Self.hosts.copy { harness in
+            harness.simulator.machine(Self.otherWorker) { ($0.hangs, $0.record.isSilent) = (true, true) }
+            let spec = Self.cluster(["nodes": [Self.host(11), Self.host(12)] + (isJoining ? [Self.host(13)] : [])])
+            let plan = try await UpdateCluster(harness.context)("demo", spec: spec, yes: false) { _ in }.plan
+            let warning = try #require(plan.warnings.first { $0.text.hasPrefix("\(Self.otherWorker) does not answer") })
+            #expect(warning.text.hasSuffix("only after: slipway update cluster demo --yes") == isJoining)
+        }
+    }
+
     @Test func volumeThatWasEmptyMovesWithItsHost() async throws {
         try await withVolumes { harness in
             harness.simulator.network(try await harness.uid) { $0.volumeData = nil }
