@@ -88,13 +88,13 @@ struct HostRules {
     private var oldChains: [Finding] {
         let chains = facts.lines.all("old-chain")
         guard !chains.isEmpty else { return [] }
-        let script = "for t in iptables ip6tables; do $t-save | grep -v SLIPWAY- | $t-restore; done"
+        let script = "for t in iptables ip6tables; do $t-save | grep -v -e SLIPWAY- -e KUBE- | $t-restore; done"
         return [
             Finding(
                 .error, "owner",
                 "it has rules of an earlier cluster, which would drop this one's packets: \(chains.joined(separator: ", "))",
                 remedy:
-                    "take the lines with SLIPWAY- out of your saved rules, such as /etc/iptables/rules.v4, and out of the running ones: "
+                    "take the lines with SLIPWAY- or KUBE- out of your saved rules, such as /etc/iptables/rules.v4, and out of the running ones: "
                     + "\(command: "sudo sh -c \(script)")")
         ]
     }

@@ -249,7 +249,8 @@ private struct SimulatedAPI: ClusterAccess {
 
     /// Simulated Deployments have no rollouts. The rig tests those with the real controller.
     func patch(path: String, _ patch: JSONValue) async throws {
-        guard let key = Simulator.Network.webhookKey(at: path) else { throw Simulator.unknown("a patch of \(path)") }
+        let volume = path.text(after: "/persistentvolumes/").map { "PersistentVolume/\($0)" }
+        guard let key = volume ?? Simulator.Network.webhookKey(at: path) else { throw Simulator.unknown("a patch of \(path)") }
         try await changing("patch \(key)") { $0.objects[key] = $0.objects[key]?.merging(patch) }
     }
 

@@ -17,6 +17,8 @@ public struct HostVolume: Sendable, Equatable {
         public var claim: String?
         public var path: String
         public var node: String
+        /// The value of its `destinationLabel`.
+        public var destination: String?
 
         public init(volume: String, claim: String?, path: String, node: String) {
             self.volume = volume
@@ -60,12 +62,12 @@ public struct HostVolume: Sendable, Equatable {
 
     public var folder: Folder {
         let claim = object["spec"]?["claimRef"].map { "\($0["namespace"]?.text ?? "")/\($0["name"]?.text ?? "")" }
-        return Folder(volume: name, claim: claim, path: source?["path"]?.text ?? "", node: node)
+        var folder = Folder(volume: name, claim: claim, path: source?["path"]?.text ?? "", node: node)
+        folder.destination = object["metadata"]?["labels"]?[Self.destinationLabel]?.text
+        return folder
     }
 
     public var acceptsEmpty: Bool { annotations[Self.consentAnnotation] == "true" }
-
-    public var destination: String? { object["metadata"]?["labels"]?[Self.destinationLabel]?.text }
 
     /// The mode with which to create the volume's folder, or nil if it is a file or a device. The provisioner lets any pod's user write.
     public var folderMode: String? {
@@ -91,6 +93,17 @@ public struct HostVolume: Sendable, Equatable {
     private static func affinity(to node: String) -> JSONValue {
         let expression: JSONValue = ["key": "kubernetes.io/hostname", "operator": "In", "values": [.string(node)]]
         return ["required": ["nodeSelectorTerms": [["matchExpressions": [expression]]]]]
+    }
+}
+
+extension ClusterState {
+    /// Returns the address that a volume's label names. A copy doesn't count while the original may be in use, or its host is listed again.
+    public func destination(of folder: HostVolume.Folder) -> String? {
+        guard let destination = folder.destination, machines[folder.node] == nil else { return nil }
+        guard let former = formerHosts?.first(where: { $0.machine.name == folder.node })?.machine, let address = former.host?.address,
+            let line = desired.spec.listedHosts[address]
+        else { return destination }
+        return former.hasKey(of: line) ? nil : destination
     }
 }
 

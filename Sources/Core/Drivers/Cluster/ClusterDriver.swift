@@ -90,7 +90,7 @@ public struct ClusterDriver: Driver {
         case .deleteNode:
             absent.markRemoved(step.address.name)
             try await VolumeHandover(of: step.address.name, state: state, cluster: cluster, login: machines)?.recordVolumes(
-                isReachable: !absent.isDown(step.address.name))
+                isReachable: !absent.isDown(step.address.name), context: context)
             try await cluster.deleteNode(step.address.name)
             // No kubelet is left to terminate these pods. Kubernetes takes a minute to notice, and Services route to them until then.
             for pod in try await cluster.pods(onNode: step.address.name) { try await cluster.deletePod(pod) }

@@ -57,9 +57,15 @@ package struct VolumeHandover {
 
     /// Records which host has the node's volumes. Call this before the node is deleted.
     /// - Parameter isReachable: whether the host can be asked which of them are empty.
-    func recordVolumes(isReachable: Bool) async throws {
+    func recordVolumes(isReachable: Bool, context: StepContext) async throws {
         let own = try await volumes().filter { $0.node == machine.name }
         guard !own.isEmpty else { return }
+        for volume in own where volume.folder.destination != nil {
+            let labels: JSONValue = .object([HostVolume.destinationLabel: .null])
+            try await cluster.patch(path: "\(HostVolume.listPath)/\(volume.name)", ["metadata": ["labels": labels]])
+            let advice = state.adviceToCopy([volume.folder], to: volume.folder.destination.flatMap { IPv4Address($0) })
+            context.warn("\(volume.name) was labeled as copied while its pod could still write to it, so the label was removed: \(advice)")
+        }
         var record = try await record(of: hostKey) ?? Record(hostKey: hostKey)
         record.nodes.insert(machine.name)
         // A volume that can't be checked counts as having data.
@@ -159,9 +165,8 @@ package struct VolumeHandover {
 
     private func isOwn(_ record: Record) -> Bool { record.object == Record(hostKey: hostKey).object }
 
-    /// A volume whose node still exists may be in use, so a copy of it isn't current.
     private func isCopiedHere(_ volume: HostVolume) -> Bool {
-        volume.destination != nil && volume.destination == machine.host?.address.description && state.machines[volume.node] == nil
+        state.destination(of: volume.folder).map { $0 == machine.host?.address.description } == true
     }
 
     private func record(of key: String) async throws -> Record? {
@@ -173,7 +178,9 @@ package struct VolumeHandover {
 
     private func candidates(in record: Record) async throws -> [Candidate] {
         let (former, empty) = (record.nodes.filter { state.machines[$0] == nil }, record.empty)
-        let left = try await volumes().filter { $0.destination == nil ? former.contains($0.node) : isOwn(record) && isCopiedHere($0) }
+        let left = try await volumes().filter { volume in
+            state.destination(of: volume.folder) == nil ? former.contains(volume.node) : isOwn(record) && isCopiedHere(volume)
+        }
         guard !left.isEmpty else { return [] }
         let filled = try await positionsWithData(left)
         return left.enumerated().map { Candidate(volume: $1, hasData: filled.contains($0), wasEmpty: empty.contains($1.uid)) }

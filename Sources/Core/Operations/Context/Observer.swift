@@ -176,7 +176,7 @@ package struct Observer: Sendable {
     ) async -> [String: [WaitingVolume]]? {
         guard state.desired.spec.cloud.provider.traits.usesExistingHosts else { return nil }
         let copied = (try? await access.get(path: HostVolume.copiedListPath)?["items"]?.elements) ?? []
-        let destinations = Set(copied.compactMap(HostVolume.init).filter { state.machines[$0.node] == nil }.compactMap(\.destination))
+        let destinations = Set(copied.compactMap(HostVolume.init).compactMap { state.destination(of: $0.folder) })
         let expecting = nodes.filter { node in
             node.annotations[WaitingVolume.nodeAnnotation] != nil
                 || state.machines[node.name]?.host.map { destinations.contains("\($0.address)") } == true

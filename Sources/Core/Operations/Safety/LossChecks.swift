@@ -29,17 +29,17 @@ struct LossChecks {
         guard let first = volumes.first else { return nil }
         let causes = volumes.map { "the volume of claim \($0.namespace)/\($0.claim) is on the disk of \($0.nodes.joined(separator: ", "))" }
         let isOutOfReach = seen.cloud.silentMachines.isSuperset(of: volumes.flatMap(\.nodes))
-        let folder = state.desired.spec.cloud.provider.traits.usesExistingHosts ? first.folder : nil
+        let folders = state.desired.spec.cloud.provider.traits.usesExistingHosts ? volumes.compactMap(\.folder) : []
         let remedy =
             if isOutOfReach {
                 "bring the host back, or go on without the volume, whose data stays on the host"
-            } else if folder != nil {
+            } else if !folders.isEmpty {
                 "go on without the volume, which stops its pod and leaves its data on the host"
             } else {
                 "copy the data and delete the claim, or allow its loss"
             }
         let newHosts = plan.newMachines.compactMap { $0.host?.address }
-        let copy = folder.map { state.adviceToCopy($0, to: newHosts.count == 1 ? newHosts[0] : nil) }
+        let copy = folders.isEmpty ? nil : state.adviceToCopy(folders, to: newHosts.count == 1 ? newHosts[0] : nil)
         let error = SlipwayError(
             .refused, at: first.nodes.first.map { Address(.node, $0) }, doing: "planning its removal",
             cause: causes.joined(separator: "; "),

@@ -13,13 +13,25 @@ extension ClusterState {
             + "then: \(slipway: "update cluster \(name) --yes")"
     }
 
-    /// Returns how to give a volume whose node is gone to another host.
+    /// Returns how to give volumes whose node is gone to another host.
     /// - Parameter address: that host's address, if it is known.
-    public func adviceToCopy(_ folder: HostVolume.Folder, to address: IPv4Address?) -> Advice {
+    public func adviceToCopy(_ folders: [HostVolume.Folder], to address: IPv4Address?) -> Advice {
         let host = address.map { "\($0)" }
-        let label: ShellCommand = "\(kubectl) label pv \(folder.volume) --overwrite \(HostVolume.destinationLabel)=\(host ?? "ADDRESS")"
-        return "copy \(TerminalText.clean(folder.path)) to the same path on \(host ?? "another host"), and say so: \(command: label); "
+        let paths = folders.map { TerminalText.clean($0.path) }.joined(separator: ", ")
+        let label: ShellCommand =
+            "\(kubectl) label pv \(words: folders.map(\.volume)) --overwrite \(HostVolume.destinationLabel)=\(host ?? "ADDRESS")"
+        return
+            "copy \(paths) to the same place on \(host ?? "another host"), replacing any older copy there; then say so: \(command: label); "
             + "then: \(slipway: "update cluster \(name) --yes")"
+    }
+
+    /// Returns what is wrong with a volume's label, if it names no host of the cluster.
+    func mistake(inLabelOf folder: HostVolume.Folder) -> String? {
+        guard let destination = destination(of: folder) else { return nil }
+        let addresses = machines.values.compactMap { $0.host?.address }.sorted().map(\.description)
+        guard !addresses.contains(destination) else { return nil }
+        return
+            "its label \(HostVolume.destinationLabel) names \(destination), but the hosts are \(TerminalText.listed(addresses, atMost: 6))"
     }
 
     /// Returns how to clean a removed host that Slipway can't log in to.

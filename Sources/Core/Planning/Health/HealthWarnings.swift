@@ -141,9 +141,10 @@ public struct HealthWarnings: Sendable {
                 guard follows else {
                     return warning(.strandedVolume, cause, "if its machine is gone for good, give the pod a new claim; \(affinity)")
                 }
-                let copy = volume.folder.map { state.adviceToCopy($0, to: nil) }
+                let copy = volume.folder.map { state.adviceToCopy([$0], to: nil) }
+                let mistake = volume.folder.flatMap(state.mistake).map { ": \($0)" } ?? ""
                 return warning(
-                    .strandedVolume, cause,
+                    .strandedVolume, cause + mistake,
                     "list its host in the spec again and update the cluster\(copy, after: "; or "); if its data is gone, give the pod a new claim"
                 )
             }

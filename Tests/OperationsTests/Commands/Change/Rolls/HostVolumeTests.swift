@@ -1,12 +1,12 @@
 import ClusterModel
 import Engine
 import Foundation
-import Planning
 import SimulatedCloud
 import TestSupport
 import Testing
 
 @testable import Operations
+@testable import Planning
 
 /// The workers are on hosts 11 and 12, and each has one volume that is named after its host.
 @Suite struct HostVolumeTests {
@@ -137,20 +137,53 @@ import Testing
         }
     }
 
-    /// The second call is the one after which only Slipway's record has the volume.
+    private func label12(as address: JSONValue, _ harness: Harness) async throws {
+        harness.simulator.network(try await harness.uid) { network in
+            let label: JSONValue = ["metadata": ["labels": [HostVolume.destinationLabel: address]]]
+            network.objects["PersistentVolume/12"] = network.objects["PersistentVolume/12"]?.merging(label)
+        }
+    }
+
+    @Test func copyFromBeforeTheRemovalIsNeverUsed() async throws {
+        try await withVolumes { harness in
+            harness.simulator.network(try await harness.uid) { $0.volumeData?[Harness.worker] = ["/data/11", "/data/12"] }
+            try await label12(as: "192.0.2.11", harness)
+            #expect(try await harness.update(Self.cluster(["nodes": [Self.host(11), Self.host(12)]])).plan.isEmpty)
+            try await remove12(harness)
+            #expect(try await harness.update(Self.cluster(["nodes": [Self.host(11)]])).plan.isEmpty)
+            expectVolumes(on: Self.unmoved, harness)
+        }
+    }
+
+    @Test func hostThatIsListedAgainGetsItsVolumeDespiteALabel() async throws {
+        try await withVolumes { harness in
+            try await remove12(harness)
+            harness.simulator.network(try await harness.uid) { $0.volumeData?[Harness.worker] = ["/data/11", "/data/12"] }
+            try await label12(as: "192.0.2.11", harness)
+            _ = try await harness.update(Self.moved)
+            expectVolumes(on: [Harness.worker, "demo-other-a-1"], harness)
+        }
+    }
+
+    @Test func adviceCoversEveryVolumeAndAWrongLabelIsNamed() async throws {
+        try await Self.hosts.copy { harness in
+            let state = try await harness.state()
+            var folders = ["a", "b"].map { HostVolume.Folder(volume: $0, claim: nil, path: "/data/\($0)", node: "gone") }
+            let advice = state.adviceToCopy(folders, to: nil).text
+            #expect(advice.contains("/data/a, /data/b") && advice.contains("label pv a b "))
+            folders[0].destination = "192.0.2.99"
+            folders[1].destination = "192.0.2.11"
+            #expect(folders.map { state.mistake(inLabelOf: $0)?.contains("names 192.0.2.99") } == [true, nil])
+        }
+    }
+
+    /// The last call is the one after which only Slipway's record has the volume.
     @Test(arguments: [nil, "api remove finalizers", "api apply PersistentVolume"])
     func ownerNamesTheHostThatHasACopy(interruptedAt prefix: String?) async throws {
         try await withVolumes { harness in
             let (uid, spec) = (try await harness.uid, Self.cluster(["nodes": [Self.host(11)]]))
-            harness.simulator.network(uid) { network in
-                let label: JSONValue = ["metadata": ["labels": [HostVolume.destinationLabel: "192.0.2.11"]]]
-                network.objects["PersistentVolume/12"] = network.objects["PersistentVolume/12"]?.merging(label)
-                network.volumeData?[Harness.worker] = ["/data/11", "/data/12"]
-            }
-            // The volume's own node may still write to it.
-            #expect(try await harness.update(Self.cluster(["nodes": [Self.host(11), Self.host(12)]])).plan.isEmpty)
-            harness.simulator.network(uid) { $0.volumeData?[Harness.worker] = ["/data/11"] }
             try await remove12(harness)
+            try await label12(as: "192.0.2.11", harness)
             let waiting = try await harness.update(spec).plan
             #expect(waiting.isEmpty && waiting.warnings.contains { $0.text.contains("no data in /data/12 on 192.0.2.11") })
             expectVolumes(on: Self.unmoved, harness)
