@@ -87,4 +87,17 @@ import Testing
         #expect(scene.causes.map { $0.hasPrefix("node/w1: it keeps failing to pull the images") } == (fails ? [true] : []))
         #expect(scene.warnings.count == (fails ? 0 : 1))
     }
+
+    @Test(arguments: ["pods", "no-tcp", "lossy"], [true, false]) mutating func podThatEndsWhileItIsPingedIsNoFault(
+        reach: String, hasEnded: Bool
+    ) {
+        scene.run("web", on: "w2") { $0.podIP = "10.244.21.5" }
+        let plan = ProbePlan.probes(
+            for: Array(scene.state.machines.values), networked: ["w1", "w2"], spec: scene.state.desired.spec, pods: scene.pods)
+        scene.print("peer w2 \(reach)", on: "w1")
+        #expect(scene.probes.nodesOfSilentPods(in: plan) == ["w2"])
+        scene.pods[0].isEnding = hasEnded
+        scene.probes.dropFailuresOfEndedPods(in: plan, current: ["w2": scene.pods])
+        #expect(scene.causes.isEmpty == hasEnded)
+    }
 }

@@ -30,21 +30,27 @@ struct Prober: Sendable {
                 try await ServiceProber(prober: self, api: api, state: state)
                     .results(policies: policies.value, seen: observation, networked: networked)
             }
-            return try await probe(
-                state,
-                machines: {
-                    // If the policies can't be read, no pod is pinged.
-                    let protected = (try? await policies.value.namespaces) ?? Set(pods.map(\.namespace))
-                    return ProbePlan.probes(
-                        for: reached, networked: networked, spec: state.desired.spec, pods: pods, protectedNamespaces: protected,
-                        floatingAddress: state.floatingAddress, controlPlane: controlPlane)
-                },
+            let plan = tasks.start {
+                // If the policies can't be read, no pod is pinged.
+                let protected = (try? await policies.value.namespaces) ?? Set(pods.map(\.namespace))
+                return ProbePlan.probes(
+                    for: reached, networked: networked, spec: state.desired.spec, pods: pods, protectedNamespaces: protected,
+                    floatingAddress: state.floatingAddress, controlPlane: controlPlane)
+            }
+            var probes = try await probe(
+                state, machines: { (try? await plan.value) ?? [:] },
                 api: {
                     try await api.everything(
                         kubelets: networked.sorted(), nodes: observation.cluster.nodes, pods: pods,
                         includesRoles: state.desired.spec.lists(addon: AddonSpec.podIdentityWebhook),
                         errors: { try await errors(of: state, seen: observation) })
                 }, services: includesServices ? services : nil)
+            let tests = try await plan.value
+            let current = try await probes.nodesOfSilentPods(in: tests).concurrentMap(atOnce: 4) {
+                ($0, try? await api.access.pods(onNode: $0))
+            }
+            probes.dropFailuresOfEndedPods(in: tests, current: Dictionary(uniqueKeysWithValues: current).compactMapValues(\.self))
+            return probes
         }
         probes.apiURLFailure = try await RunContext.waiting { try await apiURLFailure(of: state, witnesses: networked) }
         return probes
