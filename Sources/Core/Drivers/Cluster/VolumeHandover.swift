@@ -64,7 +64,8 @@ package struct VolumeHandover {
             let labels: JSONValue = .object([HostVolume.destinationLabel: .null])
             try await cluster.patch(path: "\(HostVolume.listPath)/\(volume.name)", ["metadata": ["labels": labels]])
             let advice = state.adviceToCopy([volume.folder], to: volume.folder.destination.flatMap { IPv4Address($0) })
-            context.warn("\(volume.name) was labeled as copied while its pod could still write to it, so the label was removed: \(advice)")
+            context.warn(
+                "\(volume.name) was labeled as copied while its pod could still write to it, so the label was removed: \(advice.text)")
         }
         var record = try await record(of: hostKey) ?? Record(hostKey: hostKey)
         record.nodes.insert(machine.name)

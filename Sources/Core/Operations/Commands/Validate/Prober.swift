@@ -38,14 +38,14 @@ struct Prober: Sendable {
                     floatingAddress: state.floatingAddress, controlPlane: controlPlane)
             }
             var probes = try await probe(
-                state, machines: { (try? await plan.value) ?? [:] },
+                state, machines: { await plan.value },
                 api: {
                     try await api.everything(
                         kubelets: networked.sorted(), nodes: observation.cluster.nodes, pods: pods,
                         includesRoles: state.desired.spec.lists(addon: AddonSpec.podIdentityWebhook),
                         errors: { try await errors(of: state, seen: observation) })
                 }, services: includesServices ? services : nil)
-            let tests = try await plan.value
+            let tests = await plan.value
             let current = try await probes.nodesOfSilentPods(in: tests).concurrentMap(atOnce: 4) {
                 ($0, try? await api.access.pods(onNode: $0))
             }
