@@ -15,11 +15,7 @@ extension PodObservation {
 extension Plan {
     /// Returns a warning for each pod that a drain would wait for, and that should have ended long ago.
     public func warnings(onOverduePodsIn seen: Observation, now: Date) -> [Advice] {
-        let ready = Set(seen.cluster.nodes.filter(\.isReady).map(\.name))
-        var drains: [String: DrainOptions] = [:]
-        for step in steps where ready.contains(step.machineName) {
-            if case .cluster(.drainNode(let options)) = step.action { drains[step.machineName] = options }
-        }
+        let drains = drainsOfReadyNodes(in: seen)
         let overdue = (seen.cluster.workload?.pods ?? []).filter { $0.isOverdue(at: Int(now.timeIntervalSince1970)) }
         return overdue.sorted { $0.title < $1.title }.compactMap { pod in
             guard let node = pod.node, let options = drains[node], DrainVerdict(pod, options: options) == .evict else { return nil }

@@ -13,7 +13,7 @@ struct APIProber: Sendable {
 
     func basics(kubelets: [String], includesScheduling: Bool) async throws -> Probes.API {
         try await results(
-            of: [kubeletTest(kubelets)] + (includesScheduling ? schedulingTests(patience: nil) + schedulingPermissionTests : []))
+            of: [kubeletTest(kubelets)] + (includesScheduling ? schedulingTests(rereadsLeases: false) + schedulingPermissionTests : []))
     }
 
     func everything(
@@ -39,7 +39,7 @@ struct APIProber: Sendable {
             + [permissionTest(.proxy, user: "system:kube-proxy", resource: "services")]
         return try await results(
             of: [reviewTests([kubeletTest(kubelets)] + schedulingPermissionTests + permissions)]
-                + schedulingTests(patience: Self.leaseRetry) + more)
+                + schedulingTests(rereadsLeases: true) + more)
     }
 
     /// Runs tests that need access reviews, as each request to a kubelet does. A webhook on every kind gets those too, and if it hangs,
@@ -122,7 +122,7 @@ struct APIProber: Sendable {
         }
     }
 
-    /// A candidate for a lease tries again after this long at the latest.
+    /// The longest time between two attempts of a component to get its lease.
     private static let leaseRetry = Duration.seconds(5)
 
     private func leaseAge(of service: NodeService) async throws -> Double? {
@@ -132,13 +132,13 @@ struct APIProber: Sendable {
         return renewed.map(run.now().timeIntervalSince)
     }
 
-    /// - Parameter patience: how long to wait before an expired lease is read again, as the fault that kept it from being renewed may be over.
-    private func schedulingTests(patience: Duration?) -> [Test] {
+    /// - Parameter rereadsLeases: whether to read an expired lease once more, in case its component is about to renew it.
+    private func schedulingTests(rereadsLeases: Bool) -> [Test] {
         let leases = ProbeRules.components.map { service -> Test in
             {
                 var age = try await leaseAge(of: service)
-                if let patience, age ?? 0 > ProbeRules.leaseTimeout {
-                    try await run.pause(patience)
+                if rereadsLeases, age ?? 0 > ProbeRules.leaseTimeout {
+                    try await run.pause(Self.leaseRetry)
                     age = try await leaseAge(of: service)
                 }
                 return { [age] in $0.leaseAges[service] = age }

@@ -32,8 +32,7 @@ struct ExtensionProber: Sendable {
     private func hasReadyEndpoint(_ service: AdmissionWebhook.Service?) async throws -> Bool {
         guard let service, service.hasValidName else { return false }
         let slices = try await access.endpointSlices(matching: "kubernetes.io/service-name%3D\(service.name)", in: service.namespace)
-        let endpoints = slices.flatMap { $0["endpoints"]?.elements ?? [] }
-        if endpoints.contains(where: { $0["conditions"]?["ready"] != false }) { return true }
+        if !slices.flatMap(PublishedService.readyEntries).isEmpty { return true }
         return try await access.get(path: service.path)?["spec"]?["type"] == "ExternalName"
     }
 
@@ -49,8 +48,10 @@ struct ExtensionProber: Sendable {
         let distinct = requests.compactMap(\.self).reduce(into: [APIProbeRequest]()) { if !$0.contains($1) { $0.append($1) } }
         let refusals = try await distinct.concurrentMap(atOnce: 4) { try await access.probe($0) ?? "" }
         let failures = refusals.compactMap { refusal in APIProbeRequest.uncallableWebhook(in: refusal).map { ($0, refusal) } }
-        let timedOut = zip(distinct, refusals).filter { ProbeRules.isOutage($1) && APIProbeRequest.uncallableWebhook(in: $1) == nil }.map(
-            \.0)
+        func isUnnamedTimeout(_ refusal: String) -> Bool {
+            ProbeRules.isOutage(refusal) && APIProbeRequest.uncallableWebhook(in: refusal) == nil
+        }
+        let timedOut = zip(distinct, refusals).filter { isUnnamedTimeout($1) }.map(\.0)
         let slow = zip(webhooks, requests).filter { $1.map(timedOut.contains) == true }.map(\.0)
         let silent = errors.failedWebhooks.subtracting(errors.answeringWebhooks)
         return (

@@ -288,10 +288,7 @@ extension Planner {
     public static func warnings(onBudgetsBlocking plan: Plan, seen: Observation) -> [Advice] {
         guard let workload = seen.cluster.workload else { return [] }
         let exhausted = workload.budgets.filter { $0.disruptionsAllowed == 0 }
-        let ready = Set(seen.cluster.nodes.filter(\.isReady).map(\.name))
-        let drains: [String: DrainOptions] = plan.steps.reduce(into: [:]) { drains, step in
-            if case .cluster(.drainNode(let options)) = step.action, ready.contains(step.machineName) { drains[step.machineName] = options }
-        }
+        let drains = plan.drainsOfReadyNodes(in: seen)
         guard !exhausted.isEmpty, !drains.isEmpty else { return [] }
         let (index, startsFirst) = (PodIndex(workload.pods), Set(plan.startsFirst ?? []))
         return exhausted.flatMap { budget -> [Advice] in
@@ -339,5 +336,17 @@ extension Planner {
         guard let volumes = seen.cluster.workload?.boundVolumes else { return [] }
         let going = plan.targets(of: .deleteMachine).intersection(seen.machines { $0.power != .absent }).union(later)
         return volumes.filter { $0.isOfMachine && !$0.nodes.isEmpty && going.isSuperset(of: $0.nodes) }
+    }
+}
+
+extension Plan {
+    /// Returns the options of each drain that waits for its pods, by node. A drain doesn't wait long on a node that isn't ready.
+    func drainsOfReadyNodes(in seen: Observation) -> [String: DrainOptions] {
+        let ready = Set(seen.cluster.nodes.filter(\.isReady).map(\.name))
+        var drains: [String: DrainOptions] = [:]
+        for step in steps where ready.contains(step.machineName) {
+            if case .cluster(.drainNode(let options)) = step.action { drains[step.machineName] = options }
+        }
+        return drains
     }
 }

@@ -8,8 +8,7 @@ extension ProbeRules {
         guard let now else { return [] }
         let ready = Set(nodes.filter(\.isReady).map(\.name))
         let stuck = pods.filter { $0.isOverdue(at: now) && !$0.waitsOnlyForFinalizers && ready.contains($0.node ?? "") }
-        return Dictionary(grouping: stuck) { $0.node ?? "" }.sorted { $0.key < $1.key }.compactMap { node, pods in
-            guard let first = pods.first else { return nil }
+        return Dictionary(grouping: stuck) { $0.node ?? "" }.sorted { $0.key < $1.key }.map { node, pods in
             let titles = TerminalText.listed(pods.map(\.title).sorted(), atMost: 3)
             let log: Advice = "read kubelet's log: \(state.log(of: .kubelet, on: node))"
             let running = pods.filter { $0.isStopped != true }.map(\.uid).sorted()
@@ -18,7 +17,7 @@ extension ProbeRules {
             return Problem(
                 Address(.node, node),
                 "it can't stop \(titles), which \(pods.count == 1 ? "is" : "are") minutes past the grace period",
-                "\(next)\(state.machines[first.node ?? ""].flatMap(state.replacementAdvice), after: "; if it stays broken, ")")
+                "\(next)\(state.machines[node].flatMap(state.replacementAdvice), after: "; if it stays broken, ")")
         }
     }
 

@@ -60,7 +60,7 @@ extension ProbeRules {
         let pool = state.desired.spec.pools.first { $0.name == machine.pool }
         guard pool != nil || state.desired.spec.runsWorkloads(on: machine.role) else { return [] }
         let own = Set(node.items(of: DesiredNode.taintsAnnotation) + (pool?.taints ?? []).map(\.description))
-        let isStarting = probes.machines[node.name]?.result.uptime.map { $0 < Self.startupTime } == true
+        let isStarting = hasJustStarted(node.name)
         return node.taints.filter { taint in
             guard taint.effect != .preferNoSchedule, !own.contains(taint.description) else { return false }
             if let condition = Self.conditionTaints[taint.key] { return node.status(of: condition) != "True" }

@@ -26,7 +26,7 @@ extension ProbeRules {
         var faulty: Set<String> = []
         func report(_ machine: String, _ cause: String, _ remedy: Advice) {
             guard faulty.insert(machine).inserted else { return }
-            let isStarting = probes.machines[machine]?.result.uptime.map { $0 < Self.startupTime } == true
+            let isStarting = hasJustStarted(machine)
             let problem = Problem(Address(.node, machine), cause, isStarting ? "it has just started; if this lasts, \(remedy)" : remedy)
             problems.append(isStarting ? problem.marked(.ofStartingNode) : problem)
         }

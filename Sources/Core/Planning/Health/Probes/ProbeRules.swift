@@ -73,6 +73,8 @@ public struct ProbeRules: Sendable {
     /// The Unix time on the control plane. The API servers stamp objects, so this computer's clock doesn't matter.
     var now: Int? { state.machines.controlPlane.compactMap { probes.machines[$0.name]?.result.time }.min() }
 
+    func hasJustStarted(_ machine: String) -> Bool { probes.machines[machine]?.result.uptime.map { $0 < Self.startupTime } == true }
+
     func warning(_ name: Warning.Name, at address: Address? = nil, _ cause: String, _ remedy: Advice) -> Warning {
         Warning(name: name, address: address ?? cluster, cause: TerminalText.clean(cause), remedy: remedy)
     }

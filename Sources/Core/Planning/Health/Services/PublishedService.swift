@@ -62,7 +62,8 @@ public struct PublishedService: Sendable {
         }
     }
 
-    private static func readyEntries(of slice: JSONValue) -> [JSONValue] {
+    /// Returns the ready entries of an EndpointSlice.
+    public static func readyEntries(of slice: JSONValue) -> [JSONValue] {
         (slice["endpoints"]?.elements ?? []).filter { $0["conditions"]?["ready"] != false }
     }
 
