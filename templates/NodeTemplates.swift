@@ -22,6 +22,8 @@ public enum NodeTemplates {
     public static var patchCheckScript: String { Embedded.node_patch_check_sh }
     public static var patchRunScript: String { Embedded.node_patch_run_sh }
     public static var patchUpgradeScript: String { Embedded.node_apt_sh + Embedded.node_patch_upgrade_sh }
+    public static var volumeReceiveScript: String { Embedded.node_volume_receive_sh }
+    public static var volumeSendScript: String { Embedded.node_volume_send_sh }
     public static var fetchScript: String { Embedded.node_fetch_sh }
     public static var hostKeyActivateScript: String { Embedded.node_host_key_activate_sh }
     public static var hostKeyProofScript: String { Embedded.node_host_key_proof_sh }

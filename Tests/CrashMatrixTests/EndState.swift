@@ -61,6 +61,7 @@ struct EndState: Equatable {
     static func problems(_ simulator: Simulator.Contents, _ state: ClusterState?) -> [String] {
         var problems: [String] = []
         if Set(simulator.made).count != simulator.made.count { problems.append("a machine was created twice: \(simulator.made.sorted())") }
+        problems += simulator.networks.values.flatMap(\.damagedVolumes)
         let known = Set(state?.machines.keys.map { $0 } ?? [])
         let there = Set(simulator.machines.keys)
         if known != there { problems.append("the state has \(known.sorted()), the cloud has \(there.sorted())") }

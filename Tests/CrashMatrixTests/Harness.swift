@@ -101,7 +101,12 @@ struct Harness: Sendable {
             if let before = scenario.before {
                 _ = try await CreateCluster(harness.context())(before, yes: true) { _ in }
                 harness.simulator.with { contents in
-                    for uid in contents.networks.keys { contents.networks[uid]?.deploy("web", replicas: 2) }
+                    for uid in contents.networks.keys {
+                        contents.networks[uid]?.deploy("web", replicas: 2)
+                        if scenario.movesVolumes {
+                            contents.networks[uid]?.deployDatabase("db", claims: ["data", "log"], on: "demo-nodes-a-1")
+                        }
+                    }
                 }
             }
             if case .restore(let lost) = scenario.action {
@@ -135,10 +140,15 @@ struct Harness: Sendable {
     func perform(_ scenario: Scenario, _ failpoints: Failpoints? = nil, interrupt: Interrupt = Interrupt()) async throws {
         var context = context(failpoints)
         context.interrupt = interrupt
+        var drain = DrainOverrides()
+        if scenario.movesVolumes { drain.movesVolumes = true }
         switch scenario.action {
         case .create: _ = try await CreateCluster(context)(scenario.wanted, yes: true) { _ in }
-        case .update: _ = try await UpdateCluster(context)(scenario.wanted.name, spec: scenario.wanted, yes: true) { _ in }
-        case .roll: _ = try await RollCluster(context)(scenario.wanted.name, spec: scenario.wanted, yes: true) { _ in }
+        case .update: _ = try await UpdateCluster(context)(scenario.wanted.name, spec: scenario.wanted, yes: true, drain: drain) { _ in }
+        case .roll:
+            var options = RollCluster.Options()
+            options.drain = drain
+            _ = try await RollCluster(context)(scenario.wanted.name, spec: scenario.wanted, options: options, yes: true) { _ in }
         case .upgrade: _ = try await UpgradeCluster(context)(scenario.wanted.name, yes: true) { _ in }
         case .restore: _ = try await RestoreCluster(context)(scenario.wanted.name, yes: true) { _ in }
         case .delete: _ = try await DeleteCluster(context)(scenario.wanted.name, lostAt: CloudLocation(.simulated), yes: true) { _ in }
@@ -195,6 +205,7 @@ extension Scenario {
         // A restore starts with a backup and lost machines.
         if case .restore = action, action != other.action { return false }
         if case .restore = other.action, action != other.action { return false }
-        return before == other.before && wanted.spec.cloud.provider == other.wanted.spec.cloud.provider
+        return before == other.before && movesVolumes == other.movesVolumes
+            && wanted.spec.cloud.provider == other.wanted.spec.cloud.provider
     }
 }

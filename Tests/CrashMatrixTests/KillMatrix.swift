@@ -11,7 +11,7 @@ enum KillMatrix {
     /// The scenarios of all suites.
     private static let descriptions: [String] = [
         Scenario.tried, Scenario.restored, Scenario.crowded, Scenario.upgraded, Scenario.upgradedInPlace,
-        [Scenario.relisted, Scenario.throughSpare], Scenario.onCloud, Scenario.hidden, Scenario.onHetzner,
+        [Scenario.relisted, Scenario.throughSpare], Scenario.moved, Scenario.onCloud, Scenario.hidden, Scenario.onHetzner,
     ].joined().map(\.description)
 
     static func expectConvergence(_ scenario: Scenario, daily: Int? = nil) async throws {

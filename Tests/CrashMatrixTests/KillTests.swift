@@ -23,6 +23,9 @@ import Testing
 
     @Test func killedHostSwapConverges() async throws { try await KillMatrix.expectConvergence(Scenario.relisted, daily: 6) }
 
+    @Test(arguments: Scenario.moved)
+    func killedMoveLosesNoWrite(_ scenario: Scenario) async throws { try await KillMatrix.expectConvergence(scenario, daily: 8) }
+
     @Test func killedRollThroughSpareHostConverges() async throws { try await KillMatrix.expectConvergence(Scenario.throughSpare) }
 }
 

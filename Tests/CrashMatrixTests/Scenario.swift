@@ -16,6 +16,8 @@ struct Scenario: Sendable, CustomStringConvertible {
     /// The desired cluster. For a delete, the cluster to delete.
     var wanted: Cluster
     var action: ScenarioAction
+    /// Whether the first worker has a database with two volumes, which the operation moves.
+    var movesVolumes = false
 
     /// Whether the cluster has one control plane node both before and after.
     var isSmall: Bool { wanted.spec.controlPlane.count == 1 && before?.spec.controlPlane.count ?? 1 == 1 }
@@ -114,6 +116,19 @@ struct Scenario: Sendable, CustomStringConvertible {
         before.spec.kubernetesVersion = KubernetesVersion(major: 1, minor: 35, patch: 6)
         wanted.spec.kubernetesVersion = KubernetesVersion(major: 1, minor: 36, patch: 3)
         return Scenario(description: "roll through a spare host", before: before, wanted: wanted, action: .roll)
+    }()
+
+    /// Replaces the machine of a database, on hosts and on machines that are deleted with their disks.
+    static let moved: [Scenario] = {
+        var (before, wanted) = (cluster(controlPlane: 1, zones: 1), cluster(controlPlane: 1, zones: 1, type: "local.medium"))
+        before.spec.pools.removeLast()
+        wanted.spec.pools.removeLast()
+        return [
+            Scenario(
+                description: "move volumes to another host", before: listing(controlPlane: 1, workers: [11, 12]),
+                wanted: listing(controlPlane: 1, workers: [12, 13]), action: .update, movesVolumes: true),
+            Scenario(description: "move volumes in a resize", before: before, wanted: wanted, action: .roll, movesVolumes: true),
+        ]
     }()
 
     /// Returns a cluster of one control plane node and two workers, on the hosts whose addresses end with these numbers.

@@ -18,7 +18,7 @@ extension SSHTests {
             let relay = Task {
                 defer { close(relayed) }
                 let hosts = SSHHosts(options: .longTimeouts())
-                return try await hosts.relay(relayed, to: SocketRelay.script(at: path), on: endpoint, timeout: .seconds(600))
+                return try await hosts.relay(RelayedSocket(relayed), to: SocketRelay.script(at: path), on: endpoint, timeout: .seconds(600))
             }
             return (ends[0], relay)
         }
@@ -65,6 +65,20 @@ extension SSHTests {
                 }
                 close(client)
                 #expect(try await relay.value.exitStatus == 0)
+            }
+        }
+
+        /// Each script writes far more than all buffers hold before it ends, and reads meanwhile, as rsync does.
+        @Test func `Two relays that are joined carry both directions at once, to the last byte`() async throws {
+            try await TestServer.with { server, _ in
+                var ends: [Int32] = [-1, -1]
+                #expect(socketpair(AF_UNIX, Self.stream, 0, &ends) == 0)
+                defer { for end in ends { close(end) } }
+                let script = HostScript(.relaySocket, "head -c 30000000 /dev/zero & head -c 30000000 | tr -cd '\\0' | wc -c >&2; wait")
+                let results = try await ends.concurrentMap { [endpoint = server.endpoint] end in
+                    try await SSHHosts(options: .longTimeouts()).relay(RelayedSocket(end), to: script, on: endpoint, timeout: .seconds(600))
+                }
+                #expect(results.map(\.errorText) == ["30000000\n", "30000000\n"])
             }
         }
 

@@ -7,7 +7,7 @@ enum CommandInput: Sendable {
     /// A local file.
     case file(path: String)
     /// A local stream socket, which also receives the command's standard output.
-    case socket(Int32)
+    case socket(RelayedSocket)
 }
 
 /// A local file is unreadable or doesn't have the expected content.
@@ -45,8 +45,8 @@ final class InputReader {
             // All properties are initialized, so `deinit` runs if this throws.
             guard descriptor >= 0 else { throw LocalFileFailure(path: path, reason: SystemErrorText.text(errno: errno)) }
             file = (descriptor, path)
-        case .socket(let descriptor):
-            socket = descriptor
+        case .socket(let relayed):
+            socket = relayed.descriptor
         }
     }
 

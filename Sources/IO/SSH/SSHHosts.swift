@@ -64,7 +64,7 @@ public final class SSHHosts: HostAccess {
         try upload.check(result)
     }
 
-    public func relay(_ socket: Int32, to script: HostScript, on host: HostEndpoint, timeout: Duration) async throws -> HostResult {
+    public func relay(_ socket: RelayedSocket, to script: HostScript, on host: HostEndpoint, timeout: Duration) async throws -> HostResult {
         try await perform(
             RemoteCommand(
                 doing: "relaying a socket to \(host.address)", script: script.text, input: .socket(socket), host: host, timeout: timeout))

@@ -14,8 +14,8 @@ extension SSHSession {
         var output: MarkedStream
         var errorOutput: MarkedStream
         var channel: OpaquePointer?
-        /// The socket that receives the output, or nil to collect it.
-        private var socket: Int32?
+        /// Nil if the output is collected.
+        var forwarded: ForwardedOutput?
 
         /// - Throws: `LocalFileFailure`
         init(_ command: RemoteCommand, limit: Int) throws {
@@ -25,24 +25,18 @@ extension SSHSession {
             input = try InputReader(prologue: script.prologue, input: command.input)
             output = MarkedStream(script.markers, limit: limit)
             errorOutput = MarkedStream(script.markers, limit: limit)
-            if case .socket(let descriptor) = command.input { socket = descriptor }
+            if case .socket(let socket) = command.input { forwarded = ForwardedOutput(to: socket, script.markers) }
         }
 
-        /// Collects or forwards standard output. Forwarded bytes can't wait to be told apart from the end marker, so that is sent too.
-        func receive(_ bytes: UnsafeRawBufferPointer, waiter: Waiter, until deadline: Deadline) throws {
-            guard let socket else { return try output.append(bytes) }
-            var rest = ArraySlice(bytes)
-            if output.leader == nil {
-                try output.append(bytes)
-                rest = output.leader == nil ? [] : output.bytes[...]
+        /// Collects or forwards standard output.
+        func receive(_ bytes: UnsafeRawBufferPointer) throws {
+            if forwarded != nil, output.leader != nil {
+                forwarded?.append(bytes)
+                return
             }
-            while !rest.isEmpty {
-                let count = rest.withUnsafeBytes { Glibc.send(socket, $0.baseAddress, $0.count, Int32(MSG_NOSIGNAL | MSG_DONTWAIT)) }
-                // If the peer is gone, the input ends too, and with it the script.
-                guard count >= 0 || errno == EAGAIN || errno == EINTR else { return }
-                rest = rest.dropFirst(max(count, 0))
-                if !rest.isEmpty { try waiter.wait(for: socket, Int16(POLLOUT), until: deadline) }
-            }
+            try output.append(bytes)
+            guard output.leader != nil else { return }
+            output.bytes.withUnsafeBytes { forwarded?.append($0) }
         }
 
         /// Whether the script may have started. The host runs it only after receiving its last byte.
@@ -51,8 +45,9 @@ extension SSHSession {
         var log: [String] { String(decoding: errorOutput.bytes.suffix(8 << 10), as: UTF8.self).lastLines() }
 
         var result: HostResult? {
-            guard let status = errorOutput.status, output.status != nil || socket != nil else { return nil }
-            return HostResult(exitStatus: status, output: socket == nil ? output.bytes : [], errorOutput: errorOutput.bytes)
+            guard let status = errorOutput.status, output.status != nil && forwarded?.fullSocket == nil || forwarded?.isComplete == true
+            else { return nil }
+            return HostResult(exitStatus: status, output: forwarded == nil ? output.bytes : [], errorOutput: errorOutput.bytes)
         }
     }
 
@@ -139,10 +134,13 @@ extension SSHSession {
             try waiter.check()
             guard Deadline.now < deadline else { throw DeadlinePassed() }
             if isInputOpen { isInputOpen = try send(running.input, to: channel, waiter, until: deadline) }
-            let outputCount = try receive(0, from: channel, buffer, waiter, until: deadline) {
-                try running.receive($0, waiter: waiter, until: deadline)
+            running.forwarded?.flush()
+            let fullSocket = running.forwarded?.fullSocket
+            let outputCount = fullSocket == nil ? try receive(0, from: channel, buffer, waiter, until: deadline, running.receive) : 0
+            let errorCount = try receive(1, from: channel, buffer, waiter, until: deadline) { bytes in
+                running.forwarded?.socket.onErrorOutput(String(decoding: bytes, as: UTF8.self))
+                try running.errorOutput.append(bytes)
             }
-            let errorCount = try receive(1, from: channel, buffer, waiter, until: deadline) { try running.errorOutput.append($0) }
             if let result = running.result { return result }
             guard outputCount + errorCount == 0 else { continue }
 
@@ -150,8 +148,8 @@ extension SSHSession {
             // waiting.
             var queued: UInt = 0
             libssh2_channel_window_read_ex(channel, &queued, nil)
-            guard queued == 0 else { continue }
-            if libssh2_channel_eof(channel) != 0 {
+            guard queued == 0 || fullSocket != nil else { continue }
+            if fullSocket == nil, libssh2_channel_eof(channel) != 0 {
                 if running.leader == nil {
                     guard running.sudo == nil else { throw SudoRefused(log: running.log) }
                     let output = String(decoding: running.output.bytes.suffix(1 << 10), as: UTF8.self).lastLines() + running.log
@@ -162,7 +160,10 @@ extension SSHSession {
             }
             let idleSocket = isInputOpen ? running.input.idleSocket : nil
             if isInputOpen, idleSocket == nil, libssh2_channel_window_write_ex(channel, nil) > 0 { continue }
-            try waitForSocket(waiter, orInput: idleSocket, until: deadline)
+            let others = [(idleSocket, POLLIN), (fullSocket, POLLOUT)].compactMap { socket, event in
+                socket.map { pollfd(fd: $0, events: Int16(event), revents: 0) }
+            }
+            try waitForSocket(waiter, or: others, until: deadline)
         }
     }
 

@@ -91,7 +91,7 @@ final class SSHSession {
         }
     }
 
-    func waitForSocket(_ waiter: Waiter, orInput input: Int32? = nil, until deadline: Deadline) throws {
+    func waitForSocket(_ waiter: Waiter, or others: [pollfd] = [], until deadline: Deadline) throws {
         let directions = libssh2_session_block_directions(handle)
         var events: Int16 = 0
         if directions & LIBSSH2_SESSION_BLOCK_OUTBOUND != 0 { events |= Int16(POLLOUT) }
@@ -101,7 +101,7 @@ final class SSHSession {
         while true {
             let next = try keepAlive()
             do {
-                return try waiter.wait(for: descriptor, events, orInput: input, until: min(deadline, next))
+                return try waiter.wait(for: descriptor, events, or: others, until: min(deadline, next))
             } catch is DeadlinePassed where next < deadline {}
         }
     }

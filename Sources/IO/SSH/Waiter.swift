@@ -13,16 +13,16 @@ struct Waiter {
     let check: () throws -> Void
 
     /// Waits for one of `events`, or for an error that the next call on the descriptor will report. Sleeps if there is no descriptor.
-    /// - Parameter input: Another descriptor, which ends the wait when it is readable.
+    /// - Parameter others: Other descriptors, whose events end the wait too.
     /// - Throws: `DeadlinePassed` or the error from `check`.
-    func wait(for descriptor: Int32?, _ events: Int16, orInput input: Int32? = nil, until deadline: Deadline) throws {
+    func wait(for descriptor: Int32?, _ events: Int16, or others: [pollfd] = [], until deadline: Deadline) throws {
         while true {
             try check()
             let left = deadline - .now
             guard left > .zero else { throw DeadlinePassed() }
             var descriptors = [pollfd(fd: wakeUp.descriptor, events: Int16(POLLIN), revents: 0)]
             if let descriptor { descriptors.append(pollfd(fd: descriptor, events: events, revents: 0)) }
-            if let input { descriptors.append(pollfd(fd: input, events: Int16(POLLIN), revents: 0)) }
+            descriptors += others
             let count = poll(&descriptors, nfds_t(descriptors.count), left.pollMilliseconds)
             guard count > 0 else { continue }
             if descriptors[0].revents != 0 { wakeUp.clear() }

@@ -20,7 +20,7 @@ struct ClaimedHostAccess: HostAccess {
         try await cloud.logins.ssh.upload(content, to: path, mode: mode, on: root(host, timeout), timeout: timeout)
     }
 
-    func relay(_ socket: Int32, to script: HostScript, on host: HostEndpoint, timeout: Duration) async throws -> HostResult {
+    func relay(_ socket: RelayedSocket, to script: HostScript, on host: HostEndpoint, timeout: Duration) async throws -> HostResult {
         try await cloud.logins.ssh.relay(socket, to: script, on: root(host, .seconds(60)), timeout: timeout)
     }
 

@@ -3,6 +3,10 @@ import Templates
 
 /// Cleans hosts, and keeps track of those that couldn't be cleaned.
 extension HostsCloud: ExistingHostService {
+    public func read(_ script: HostScript, on host: HostSpec) async throws -> HostResult {
+        try await attempt(script.text, on: host, timeout: .seconds(600))
+    }
+
     /// Releases the host and reports how it differs from its state before the claim.
     public func deleteMachine(_ cluster: ClusterIdentity, name: String) async throws {
         if let former = removed[name] { return try await clean(former, in: cluster) }

@@ -19,7 +19,7 @@ public struct LocalImage: Sendable, Equatable {
         "systemd", "systemd-sysv", "dbus", "openssh-server", "iproute2", "iptables", "nftables", "ipset", "ebtables", "conntrack",
         "ethtool", "socat", "curl", "iputils-ping", "iputils-arping", "keepalived", "containerd", "runc",
         "containernetworking-plugins", "etcd-server", "etcd-client", "ca-certificates", "procps", "psmisc", "kmod", "util-linux",
-        "mount", "less",
+        "mount", "less", "rsync",
     ]
     /// Files added on top of the packages, by path in the image.
     static var files: [(path: String, content: String)] {

@@ -20,6 +20,10 @@ extension Simulator {
         public var hostConditions: [String: HostCondition]?
         /// The paths that have data on each machine's user-provided host, by machine name.
         public var volumeData: [String: [String]]?
+        /// The folders of volumes that pods write to and moves copy, by machine name and path.
+        public var volumeFolders: [String: [String: VolumeFolder]]?
+        /// The number of writes that pods have made to each claim of `addVolume`.
+        var acknowledgedWrites: [String: Int]?
         /// The value for `CloudObservation.Network.parts`.
         public var parts: [String: String]?
         /// Whether nodes lack public addresses, so that logins go through a bastion.
@@ -33,6 +37,7 @@ extension Simulator {
         var storedPodRuntime: PodRuntime?
         /// The total number of pods ever created.
         public var podsMade = 0
+        var volumesMade: Int?
         /// The API objects by `KIND/NAMESPACE/NAME`, or by `KIND/NAME` for cluster-scoped kinds.
         public var objects: [String: JSONValue] = [:]
         /// The objects as Slipway last applied them.

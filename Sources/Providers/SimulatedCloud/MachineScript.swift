@@ -167,9 +167,11 @@ enum MachineScript {
 
         // Volumes
         case .checkVolumeData(let paths):
-            let filled = contents.networks[cluster.uid]?.volumeData?[name] ?? []
-            return .success(paths.indices.filter { filled.contains(paths[$0]) }.map { "\($0)\n" }.joined())
-        case .createVolumeFolder: break
+            return .success(
+                paths.indices.compactMap { contents.networks[cluster.uid]?.finding(at: paths[$0], number: $0, on: name) }.joined())
+        case .createVolumeFolder, .installRsync, .sendVolume: break
+        case .measureVolume, .inspectVolumeDestination, .prepareVolumeDestination, .markVolume, .receiveVolume:
+            return contents.networks[cluster.uid]?.answer(volumeScript: script, on: name)
 
         // The operating system
         case .listUpgrades: return .success((machine.upgrades ?? []).map { "package \($0)\nversion \($0) 2\n" }.joined())
@@ -193,14 +195,17 @@ extension HostScript.Name {
             .checkBinaries, .findImage, .releaseImages, .readCertificates, .readSettings, .readRecoveryBundle, .readRecoveryDigest,
             .watchServices, .listUnhealthyServices, .waitForKubelet, .createEtcdUser, .checkEtcdData, .checkEtcdHealth, .checkEtcdResponds,
             .listEtcdMembers, .listBackups, .readBackup, .readBackupDigest, .readHighestRevision, .checkRestore, .listUpgrades,
-            .checkUpgrade, .readBootID, .readKubeletState, .readImagePlatforms, .checkVolumeData:
+            .checkUpgrade, .readBootID, .readKubeletState, .readImagePlatforms, .checkVolumeData, .measureVolume, .inspectVolumeDestination,
+            .sendVolume:
             false
         case .installPackages, .stageHostKey, .activateHostKey, .fetchBinaries, .retireBinaries, .activateBinaries, .removeOldBinaries,
             .activateKeeper, .importImage, .pullImage, .deliver, .repair, .runSetupScript, .checkRuntimes, .reloadUnits, .applyChanges,
             .removeCheckpoints, .recordDelivery, .storeRecoveryBundle, .startServices, .stopServices, .restartKubelet,
             .readKubeletStartTime, .deliverAndStartEtcd, .finishEtcdFormation, .wipeEtcd, .moveEtcdLeader, .addEtcdLearner,
             .promoteEtcdMember, .removeEtcdMember, .createBackup, .unpackBackup, .setEtcdDataAside, .activateRestore, .finishRestore,
-            .startUpgrade, .reboot, .createVolumeFolder, .relaySocket, .provider:
+            .startUpgrade, .reboot, .createVolumeFolder, .installRsync, .prepareVolumeDestination, .markVolume, .receiveVolume,
+            .relaySocket,
+            .provider:
             true
         }
     }
@@ -224,6 +229,12 @@ extension HostScript.Name {
         case .readBootID: "read the boot id"
         case .reboot: "reboot"
         case .checkVolumeData: "check the data of volumes"
+        case .measureVolume, .inspectVolumeDestination: "inspect a volume's folder"
+        case .installRsync: "install rsync"
+        case .prepareVolumeDestination: "prepare a volume's folder"
+        case .markVolume: "mark a volume's folder"
+        case .sendVolume: "send a volume"
+        case .receiveVolume: "receive a volume"
         default: isProbe ? "probe" : nil
         }
     }
@@ -240,7 +251,7 @@ extension HostScript.Name {
 extension HostResult {
     static func success(_ text: String) -> HostResult { HostResult(exitStatus: 0, output: Array(text.utf8), errorOutput: []) }
     fileprivate static func exit(_ status: Int32) -> HostResult { HostResult(exitStatus: status, output: [], errorOutput: []) }
-    fileprivate static func status(_ isTrue: Bool) -> HostResult { exit(isTrue ? 0 : 1) }
+    static func status(_ isTrue: Bool) -> HostResult { exit(isTrue ? 0 : 1) }
     /// Returns a failure if there is no text.
     fileprivate static func printing(_ text: String?) -> HostResult { text.map(success) ?? status(false) }
 }

@@ -20,6 +20,7 @@ extension SafetyMonitor.Effect {
         return ready.byApplication.filter { application, lost in
             !survivors.contains(application) && old.wantedPods(of: application) > 1 && !lost.contains(where: allowsDowntime)
                 && !lost.allSatisfy(application.isDaemonSet ? losesAllNodes : hasOnlyItsNode)
+                && !(plan.volumeMoves ?? []).contains { move in lost.allSatisfy { $0.uses(anyOf: move.claims) } }
         }.keys.sorted()
     }
 

@@ -244,7 +244,7 @@ private struct SimulatedAPI: ClusterAccess {
     }
 
     func boundVolumes(among nodes: [NodeObservation]) async throws -> [BoundVolume] {
-        try await reading("volumes") { $0.boundVolumes ?? [] }
+        try await reading("volumes") { $0.allBoundVolumes }
     }
 
     /// Simulated Deployments have no rollouts. The rig tests those with the real controller.

@@ -18,6 +18,11 @@ extension Simulator: HostAccess {
             ? change(script.name == .deliver ? .deliver : .script, label, answer) : read(.script, label, answer)
     }
 
+    /// The receiver of a volume reads its source directly, so no bytes pass through the socket.
+    public func relay(_ socket: RelayedSocket, to script: HostScript, on host: HostEndpoint, timeout: Duration) async throws -> HostResult {
+        try await run(script, on: host, input: [], timeout: timeout)
+    }
+
     public func upload(_ content: HostFileContent, to path: String, mode: UInt16, on host: HostEndpoint, timeout: Duration) async throws {
         scripts.add("upload \(path)")
         // Only the Kubernetes binaries are large enough to count as uploads.
@@ -38,6 +43,13 @@ extension Simulator: HostAccess {
 extension Simulator: ExistingHostService {
     public func keepsData(of machine: String, in cluster: ClusterIdentity) -> Bool {
         with { $0.networks[cluster.uid]?.hostConditions?[machine] != nil }
+    }
+
+    /// A host that has yet to join is known by its address.
+    public func read(_ script: HostScript, on host: HostSpec) throws -> HostResult {
+        var network = with { $0.networks.values.first }
+        guard let result = network?.answer(volumeScript: script.name, on: "\(host.address)") else { throw Simulator.unknown(script.text) }
+        return result
     }
 
     /// Simulated hosts have no disk that could be marked.

@@ -26,7 +26,12 @@ extension Simulator.Network {
 
     /// - Throws: `.failed` if the object's namespace doesn't exist.
     mutating func store(_ object: JSONValue) throws {
-        let (key, stored) = (key(of: object), scoped(object))
+        let key = key(of: object)
+        var stored = scoped(object)
+        if object["kind"] == "PersistentVolume", object["metadata"]?["uid"] == nil {
+            volumesMade = (volumesMade ?? 0) + 1
+            stored = stored.merging(["metadata": ["uid": objects[key]?["metadata"]?["uid"] ?? .string("volume-\(volumesMade ?? 0)")]])
+        }
         if hasUnseenObjects != true, let name = namespace(of: object), !Self.builtInNamespaces.contains(name),
             objects["Namespace/\(name)"] == nil
         {

@@ -68,6 +68,7 @@ extension Simulator.Network {
     mutating func runKubelets(_ moment: Moment, on host: (String) -> PodHost, rebooted: Set<String> = []) {
         var (evicted, gone, rejected): ([PodObservation], [PodObservation], [PodObservation]) = ([], [], [])
         var counts: [String: Int] = [:]
+        writeToVolumes()
         for (index, pod) in pods.enumerated() {
             let node = pod.node.flatMap { self.node($0) }
             if pod.isEnding {

@@ -38,6 +38,7 @@ extension Simulator.Network {
             guard node.isReady, placement.allows(labels: node.labels, taints: node.taints), spreading != .onePerNode || beside == 0 else {
                 continue
             }
+            guard canMountVolumes(of: pod, on: node.name) else { continue }
             let machine = host(node.name)
             if machine.isUp, count < machine.maxPods { best = (rank, node.name) }
         }

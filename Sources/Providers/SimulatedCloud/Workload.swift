@@ -32,6 +32,8 @@ extension Simulator {
         public var canStart = true
         /// The number of pods that run but never become ready. The same is true of their replacements.
         public var neverReady = 0
+        /// The volume claims that all of its pods use.
+        public var claims: [String]?
         /// The controller's annotations.
         public var annotations: [String: String] = [:]
 
@@ -53,6 +55,7 @@ extension Simulator {
                 pod.labels["pod-template-hash"] = hash
                 pod.controller = .init(kind: "ReplicaSet", name: "\(name)-\(hash)")
             }
+            pod.claims = claims
             pod.traits = .init(placement: placement)
             return pod
         }

@@ -44,6 +44,7 @@ import Testing
                 return []
             }
             stubs.get = { _ in [:] }
+            stubs.getObject = { _ in nil }
             stubs.patchNode = { _, patch in
                 patches.withLock { $0.append(patch) }
                 return nil

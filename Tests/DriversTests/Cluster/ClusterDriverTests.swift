@@ -382,9 +382,14 @@ import Testing
             $0.deleteNode = { _ in }
             $0.podsOnNode = { _ in [pod] }
             $0.deletePod = { _ in }
+            $0.getObject = { _ in nil }
         }
         _ = try await driver.perform(Sample.step(.node, "demo-nodes-a-9", .cluster(.deleteNode)), in: scenario.harness.context)
-        #expect(scenario.harness.log.all == ["api.deleteNode demo-nodes-a-9", "api.pods on demo-nodes-a-9", "api.deletePod web-1"])
+        #expect(
+            scenario.harness.log.all == [
+                "api.get ConfigMap/slipway-move-demo-nodes-a-9", "api.deleteNode demo-nodes-a-9", "api.pods on demo-nodes-a-9",
+                "api.deletePod web-1",
+            ])
     }
 }
 

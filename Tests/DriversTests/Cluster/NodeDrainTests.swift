@@ -44,6 +44,7 @@ import Testing
                 return node.value
             }
             stubs.boundVolumes = { _ in [] }
+            stubs.getObject = { _ in nil }
             stubs.disruptionBudgets = { [] }
             stubs.podsOnNode = { _ in pods.all }
             stubs.evict = { pod in

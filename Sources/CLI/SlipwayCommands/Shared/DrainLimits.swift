@@ -15,6 +15,9 @@ struct DrainLimits: ParsableArguments {
     @Flag(name: .long, help: "Evict pods that no controller will re-create.")
     var deleteUnmanagedPods = false
 
+    @Flag(name: .long, help: "Copy the persistent volumes on a removed machine's disk to another one. Their pods are briefly down.")
+    var moveVolumes = false
+
     @Flag(name: .long, help: "Remove machines even if their disks hold persistent volumes, losing their data.")
     var deleteVolumes = false
 
@@ -40,7 +43,7 @@ struct DrainLimits: ParsableArguments {
             ("--delete-emptydir-data", deleteEmptyDirData), ("--delete-unmanaged-pods", deleteUnmanagedPods),
             ("--delete-volumes", deleteVolumes), ("--delete-custom-objects", deleteCustomObjects), ("--force-drain", forceDrain),
             ("--skip-pod-wait", skipPodWait), ("--delete-manifest-data", deleteManifestData),
-            ("--overwrite-manifest-data", overwriteManifestData),
+            ("--overwrite-manifest-data", overwriteManifestData), ("--move-volumes", moveVolumes),
         ]
         let timeout: [String] = drainTimeout.map { ["--drain-timeout", $0.description] } ?? []
         return timeout + flags.filter { $0.isSet }.map { $0.name }
@@ -50,6 +53,7 @@ struct DrainLimits: ParsableArguments {
         var overrides = DrainOverrides(
             timeout: drainTimeout, deletesEmptyDirData: deleteEmptyDirData, deletesUnmanagedPods: deleteUnmanagedPods,
             deletesVolumes: deleteVolumes ? true : nil, deletesCustomObjects: deleteCustomObjects ? true : nil)
+        if moveVolumes { overrides.movesVolumes = true }
         if deleteManifestData { overrides.deletesManifestData = true }
         if overwriteManifestData { overrides.overwritesManifestData = true }
         if forceDrain { overrides.isForced = true }

@@ -73,7 +73,11 @@ struct Preview: Sendable {
     }
 
     private static func nextStep(after result: OperationResult, applying command: Advice) -> Advice {
-        let flags = result.missingConsents.map(\.rawValue).joined(separator: " ")
+        let flags = result.missingConsents.filter { $0 != .moveVolumes }.map(\.rawValue).joined(separator: " ")
+        if result.missingConsents.contains(.moveVolumes) {
+            let others = flags.isEmpty ? "" : ", and avoid the other losses or allow them with \(flags)"
+            return "Slipway won't apply it until you move the volumes with --move-volumes or give them up with --delete-volumes\(others)"
+        }
         if !flags.isEmpty { return "Slipway won't apply it until you avoid those losses, or allow them with \(flags)" }
         if result.plan.needsRollOfAll {
             return "To apply it, run \(slipway: "rolling-update cluster \(result.plan.cluster.name) --all --yes")"

@@ -105,6 +105,9 @@ public struct CloudTraits: Sendable {
     /// Whether a new machine can be created beside the running ones. Hosts are upgraded and restarted in place instead.
     public var createsMachines: Bool { !usesExistingHosts }
 
+    /// Whether `--move-volumes` works. Other clouds have volumes that outlive their machines.
+    public var movesVolumes: Bool { usesExistingHosts || sharesHost }
+
     /// Whether the workers' proxies get their list of API servers from the drivers. The hosts provider keeps its own table of peers.
     public var needsAPIServerList: Bool { proxiesAPILocally && createsMachines }
 

@@ -46,6 +46,8 @@ public struct Plan: Codable, Sendable, Equatable {
     public var outages: [Outage]?
     /// The Deployments with one replica that start a new pod before they lose the old one. Nil if there are none.
     public var startsFirst: [Application]?
+    /// The volumes that the drains copy to other machines, in order. Nil if there are none.
+    public var volumeMoves: [VolumeMove]?
     /// The machines that are replaced, changed in place or removed, in each pool's order. Nil if there are none.
     public var turns: [MachineTurn]?
     /// The pools that are drained for another size. Nil if there are none.
@@ -60,7 +62,7 @@ public struct Plan: Codable, Sendable, Equatable {
     private enum CodingKeys: String, CodingKey {
         case formatVersion, intent, cluster, steps, tokens, warnings, notes, deletesVolumes, needsRoll, givesHostsBack, networkSummary
         case deferrals, forecast, opensTheWay, location, outages, startsFirst, turns, pools, consents, limits, editedManifests
-        case untouchedMachines, stage, addonsAreUnknown
+        case untouchedMachines, stage, addonsAreUnknown, volumeMoves
     }
 
     public init(

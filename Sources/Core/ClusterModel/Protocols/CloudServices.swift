@@ -140,4 +140,6 @@ public protocol ExistingHostService: Sendable {
     func keepsData(of machine: String, in cluster: ClusterIdentity) async -> Bool
     /// Puts the disk mark and the cleanup script on the hosts that an older Slipway claimed. Skips hosts that don't respond.
     func markHosts(of cluster: ClusterIdentity) async throws
+    /// Runs a script that changes nothing on a host, which needn't be one of the cluster's machines yet.
+    func read(_ script: HostScript, on host: HostSpec) async throws -> HostResult
 }

@@ -11,7 +11,7 @@ public protocol HostAccess: Sendable {
 
     /// Runs a script like `run`, with its standard input and output connected to a local stream socket, which the caller closes. Other
     /// calls to the same host wait until it exits.
-    func relay(_ socket: Int32, to script: HostScript, on host: HostEndpoint, timeout: Duration) async throws -> HostResult
+    func relay(_ socket: RelayedSocket, to script: HostScript, on host: HostEndpoint, timeout: Duration) async throws -> HostResult
 
     /// Forwards a local port on 127.0.0.1 over SSH to a port on the host's 127.0.0.1. Connects on first use. The same arguments return the
     /// same port until `close`.
@@ -31,7 +31,7 @@ public protocol HostAccess: Sendable {
 }
 
 extension HostAccess {
-    public func relay(_ socket: Int32, to script: HostScript, on host: HostEndpoint, timeout: Duration) async throws -> HostResult {
+    public func relay(_ socket: RelayedSocket, to script: HostScript, on host: HostEndpoint, timeout: Duration) async throws -> HostResult {
         throw SlipwayError(.failed, at: Address(.host, host.machine), doing: "relaying a socket", cause: "the machine has no SSH server")
     }
 
@@ -41,6 +41,18 @@ extension HostAccess {
 
     public func run(_ script: HostScript, on host: HostEndpoint, timeout: Duration = .seconds(60)) async throws -> HostResult {
         try await run(script, on: host, input: [], timeout: timeout)
+    }
+}
+
+/// The local end of `HostAccess.relay`.
+public struct RelayedSocket: Sendable {
+    public let descriptor: Int32
+    /// Receives the script's standard error as it arrives.
+    public let onErrorOutput: @Sendable (String) -> Void
+
+    public init(_ descriptor: Int32, onErrorOutput: @escaping @Sendable (String) -> Void = { _ in }) {
+        self.descriptor = descriptor
+        self.onErrorOutput = onErrorOutput
     }
 }
 

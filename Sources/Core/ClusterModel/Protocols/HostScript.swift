@@ -48,6 +48,9 @@ public struct HostScript: Sendable, Equatable {
         case listUpgrades, startUpgrade, checkUpgrade(versions: [String: String]), readBootID, reboot(from: String)
 
         case checkVolumeData(paths: [String]), createVolumeFolder(String)
+        case measureVolume(path: String), inspectVolumeDestination(path: String), installRsync
+        case prepareVolumeDestination(path: String), markVolume(path: String, isOutdated: Bool)
+        case sendVolume, receiveVolume(path: String, from: String)
 
         case relaySocket
         /// A provider's own script. The simulator replaces the whole provider, so it never receives one.

@@ -17,4 +17,10 @@ public struct BoundVolume: Codable, Sendable, Equatable {
         self.nodes = nodes
         self.isOfMachine = isOfMachine
     }
+
+    /// The claim as `NAMESPACE/NAME`.
+    public var claimTitle: String { "\(namespace)/\(claim)" }
+
+    /// The folder that `--move-volumes` can copy, or nil if the volume isn't a path on one existing node.
+    public var movableFolder: HostVolume.Folder? { nodes.count == 1 ? folder : nil }
 }

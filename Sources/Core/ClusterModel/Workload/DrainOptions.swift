@@ -8,6 +8,8 @@ public struct DrainOptions: Codable, Sendable, Equatable {
     public var deletesUnmanagedPods: Bool
     /// True if volumes on the machine's own disk may be deleted with it, or if the machine keeps its disk.
     public var deletesVolumes: Bool?
+    /// True if volumes on the machine's own disk are copied to other machines. `Plan.volumeMoves` says where.
+    public var movesVolumes: Bool?
     /// True if the machine is removed and its pods are waited for. This only informs readers of the plan: `ApplicationGuard` decides.
     public var awaitsPods: Bool?
     /// The same for a machine that returns to service.

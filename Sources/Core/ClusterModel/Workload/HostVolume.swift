@@ -9,6 +9,9 @@ public struct HostVolume: Sendable, Equatable {
     public static let destinationLabel = "slipway.dev/copied-to"
     public static let copiedListPath = "\(listPath)?labelSelector=\(destinationLabel)"
 
+    /// The name of the link that marks a folder as an old or partial copy of a volume. Only a move of that volume overwrites such a folder.
+    public static let outdatedMark = ".slipway-outdated"
+
     /// Where a volume's data is.
     public struct Folder: Codable, Sendable, Equatable {
         /// The name of the PersistentVolume.

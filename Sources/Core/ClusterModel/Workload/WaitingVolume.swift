@@ -6,6 +6,8 @@ public struct WaitingVolume: Codable, Sendable, Equatable {
     public var folder: HostVolume.Folder
     /// Whether it can be taken over now: the data is back, or the user has accepted an empty volume.
     public var isReady: Bool
+    /// True if the host has only the old or partial copy of a move.
+    public var isOutdated: Bool?
 
     public init(_ folder: HostVolume.Folder, isReady: Bool) {
         self.folder = folder

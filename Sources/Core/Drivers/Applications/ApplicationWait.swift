@@ -40,6 +40,8 @@ struct ApplicationWait: Sendable {
     let kubelets: KubeletCheck?
     /// The options of the node's drain. A wait that may give up does so after their timeout.
     var drain = DrainOptions()
+    /// The only node that the evicted pods can go to, if their volumes move there.
+    var destination: String?
     /// The seconds for which the API may be down, for example while its only server restarts.
     var outageTimeout = 120.0
     /// The most seconds that pods get to become ready, whatever their state.

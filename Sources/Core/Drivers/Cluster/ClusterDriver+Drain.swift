@@ -15,6 +15,7 @@ extension ClusterDriver {
     }
 
     func uncordon(_ name: String, cluster: any ClusterAccess, context: StepContext) async throws -> StepOutcome {
+        try await settleMoves(from: name, cluster: cluster, context: context)
         try await update(name, cluster: cluster, context: context) { NodePatch.released($0) }
         await watch.recordReleased(name)
         return .changed
@@ -101,7 +102,11 @@ extension ClusterDriver {
         _ name: String, _ options: DrainOptions, state: ClusterState, cluster: any ClusterAccess, context: StepContext
     ) async throws -> StepOutcome {
         do {
-            if options.deletesVolumes != true { try await refuseVolumes(on: name, cluster: cluster) }
+            try await settleMoves(from: name, cluster: cluster, context: context)
+            let moving = Set((volumeMoves[name] ?? []).flatMap(\.claims))
+            if options.deletesVolumes != true {
+                try await refuseVolumes(on: name, besides: moving, options, state: state, cluster: cluster)
+            }
             let wait = ApplicationWait(node: name, state: state, cluster: cluster, context: context, kubelets: kubelets, drain: options)
             try await waitUntilPodsCanMove(from: wait, options)
             // A control plane node waits later, when it is removed from the API endpoint.
@@ -111,6 +116,12 @@ extension ClusterDriver {
             if isExcluded { try await targets.untilDraining(name, state: state, context: context) }
             let others = isExcluded || !awaitsOtherTargets(name) ? [] : await peers(of: name, state: state)
             let dependents = try await targets.dependents(of: name, besides: others, state: state)
+            if state.desired.spec.cloud.provider.traits.movesVolumes {
+                try await VolumeMover(driver: self, wait: wait, options: options).run()
+            }
+            if !moving.isEmpty, options.deletesVolumes != true {
+                try await refuseVolumes(on: name, besides: [], options, state: state, cluster: cluster)
+            }
             let hasKubelet = try await evict(from: wait, options)
             try await applications?.finishDrain(wait)
             // Only kubelet unmounts volumes.
@@ -157,16 +168,6 @@ extension ClusterDriver {
             }
             try await context.run.pause(.seconds(2))
         }
-    }
-
-    /// Throws if the node has local volumes. One may have been created since planning.
-    private func refuseVolumes(on name: String, cluster: any ClusterAccess) async throws {
-        let volumes = try await cluster.volumes(onlyFor: name) { $0.isOfMachine }
-        guard !volumes.isEmpty else { return }
-        throw SlipwayError(
-            .refused, doing: "draining the node",
-            cause: "its disk holds the volumes of these claims: " + volumes.map { "\($0.namespace)/\($0.claim)" }.joined(separator: ", "),
-            hint: "copy the data and delete the claims, or allow its loss: --delete-volumes")
     }
 
     // MARK: Health

@@ -21,6 +21,9 @@ public struct ClusterDriver: Driver {
     package var absent = AbsentMachines()
     /// The workers that the plan drains and removes without a replacement.
     package var surplusWorkers: Set<String> = []
+    /// The plan's moves, by the node that they leave.
+    package var volumeMoves: [String: [VolumeMove]] = [:]
+    let copies = WorkQueue()
     /// The check for stopped kubelets, or nil if the run has no observation to compare them with.
     let kubelets: KubeletCheck?
     /// The user's options, for the evictions that a taint needs.
@@ -89,6 +92,7 @@ public struct ClusterDriver: Driver {
             return try await admit(step.address.name, design, cluster: cluster, context: context)
         case .deleteNode:
             absent.markRemoved(step.address.name)
+            try await settleMoves(from: step.address.name, isRemoved: true, cluster: cluster, context: context)
             try await VolumeHandover(of: step.address.name, state: state, cluster: cluster, login: machines)?.recordVolumes(
                 isReachable: !absent.isDown(step.address.name), context: context)
             try await cluster.deleteNode(step.address.name)

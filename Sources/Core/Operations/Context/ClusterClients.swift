@@ -83,6 +83,7 @@ package struct ClusterClients: Sendable {
         cluster.overrides = guards.drain
         cluster.absent = machines.absent
         cluster.surplusWorkers = plan.surplusWorkers(among: seen?.cloud.machines ?? [])
+        cluster.volumeMoves = Dictionary(grouping: plan.volumeMoves ?? [], by: \.from)
         cluster.evictionOrder = EvictionOrder(for: plan, seen: seen)
         let addons = AddonDriver(
             api: api, stored: objects, images: machines.images, cloud: cloud, cloudToken: infrastructure.cloudToken,

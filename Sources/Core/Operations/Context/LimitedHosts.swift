@@ -13,7 +13,7 @@ struct LimitedHosts: HostAccess {
         try await Self.limited(base.run(script, on: host, input: input, timeout: timeout), from: host)
     }
 
-    func relay(_ socket: Int32, to script: HostScript, on host: HostEndpoint, timeout: Duration) async throws -> HostResult {
+    func relay(_ socket: RelayedSocket, to script: HostScript, on host: HostEndpoint, timeout: Duration) async throws -> HostResult {
         try await Self.limited(base.relay(socket, to: script, on: host, timeout: timeout), from: host)
     }
 

@@ -75,8 +75,12 @@ package struct Observer: Sendable {
                 let budgets = tasks.start { try await access.disruptionBudgets() }
                 // Deleting a Node is the usual way to free the pods of a hung machine, whose disk still holds its volumes.
                 let unregistered = Set(state.machines.values.filter(\.isNode).map(\.name)).subtracting(seen.cluster.nodes.map(\.name))
-                let volumes = try await access.boundVolumes(
+                var volumes = try await access.boundVolumes(
                     among: seen.cluster.nodes + unregistered.sorted().map { NodeObservation(name: $0) })
+                if state.desired.spec.cloud.provider.traits.movesVolumes {
+                    let cordoned = seen.cluster.nodes.filter { $0.annotations[DesiredNode.cordonAnnotation] != nil }.map(\.name)
+                    for node in cordoned + unregistered.sorted() { volumes += try await MoveRecord(of: node, in: access).missingVolumes() }
+                }
                 whole.cluster.workload = ClusterObservation.Workload(
                     pods: try await pods.value, budgets: try await budgets.value, boundVolumes: volumes.isEmpty ? nil : volumes)
             }

@@ -64,7 +64,7 @@ struct AutoscalerRelays {
         let socket = try await connect(scaler)
         defer { close(socket) }
         let script = SocketRelay.script(at: Addon.autoscalerSocket)
-        let result = try await clients.infrastructure.hosts.relay(socket, to: script, on: endpoint, timeout: Self.lifetime)
+        let result = try await clients.infrastructure.hosts.relay(RelayedSocket(socket), to: script, on: endpoint, timeout: Self.lifetime)
         guard result.exitStatus != 0 else { return }
         throw SlipwayError(.failed, doing: "relaying", cause: "status \(result.exitStatus): \(TerminalText.clean(result.errorText))")
     }

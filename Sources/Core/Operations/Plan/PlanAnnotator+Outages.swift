@@ -46,6 +46,8 @@ extension PlanAnnotator {
         guard stages.count > 1 else { return single }
         let down = seen.machines(of: state) { !$0.isInService }
         let returning = down.intersection(stages.dropLast().flatMap(\.steps).map(\.machineName))
+        var stages = stages
+        stages[stages.count - 1].volumeMoves = plan.volumeMoves
         return ForecastInput(stages: stages, returning: returning, seen: seen, state: state, spec: desired.spec, drain: drain) ?? single
     }
 

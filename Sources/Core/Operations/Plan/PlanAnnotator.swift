@@ -27,7 +27,8 @@ struct PlanAnnotator: Sendable {
         if let note = plan.noteOnOtherRestarts { plan.notes = (plan.notes ?? []) + [note] }
         plan.warnings += try await cloudWarnings(on: plan)
         return try await RunContext.waiting { [plan] in
-            var plan = try await addingOutages(to: plan, combining: stages)
+            var plan = try await addingVolumeMoves(to: plan, combining: stages)
+            plan = try await addingOutages(to: plan, combining: stages)
             plan = await addingWebhookNotice(to: plan)
             plan = try await addingDrift(to: plan)
             plan = try await addingDroppedImages(to: plan)

@@ -219,6 +219,7 @@ private struct FencedExistingHosts: ExistingHostService {
     let cloud: FencedCloud
 
     func keepsData(of machine: String, in cluster: ClusterIdentity) async -> Bool { await base.keepsData(of: machine, in: cluster) }
+    func read(_ script: HostScript, on host: HostSpec) async throws -> HostResult { try await base.read(script, on: host) }
     func markHosts(of cluster: ClusterIdentity) async throws {
         try await cloud.acting(for: FencedCloud.request) { try await base.markHosts(of: cluster) }
     }

@@ -13,7 +13,7 @@ struct FencedHosts: HostAccess {
         try await fence.acting(for: timeout) { try await base.upload(content, to: path, mode: mode, on: host, timeout: timeout) }
     }
 
-    func relay(_ socket: Int32, to script: HostScript, on host: HostEndpoint, timeout: Duration) async throws -> HostResult {
+    func relay(_ socket: RelayedSocket, to script: HostScript, on host: HostEndpoint, timeout: Duration) async throws -> HostResult {
         try await fence.acting(for: timeout) { try await base.relay(socket, to: script, on: host, timeout: timeout) }
     }
 

@@ -40,12 +40,22 @@ struct LossChecks {
             }
         let newHosts = plan.newMachines.compactMap { $0.host?.address }
         let copy = folders.isEmpty ? nil : state.adviceToCopy(folders, to: newHosts.count == 1 ? newHosts[0] : nil)
+        let working = seen.machines(where: \.isWorking)
+        let canMove =
+            state.desired.spec.cloud.provider.traits.movesVolumes && drain.movesVolumes != true
+            && volumes.allSatisfy { working.contains($0.movableFolder?.node ?? "") }
+        let loss: Advice = "\(remedy): \(command(with: [.deleteVolumes]))"
+        let hint: Advice =
+            canMove
+            ? "move the data to another machine, with a short downtime: \(command(with: [.moveVolumes])); or \(loss)"
+            : "\(drain.movesVolumes == true ? "\(Self.limitsOfMoves); " : "")\(loss)"
         let error = SlipwayError(
             .refused, at: first.nodes.first.map { Address(.node, $0) }, doing: "planning its removal",
-            cause: causes.joined(separator: "; "),
-            hint: "\(remedy): \(command(with: [.deleteVolumes]))\(copy, after: "; to start the pod again afterwards, ")")
-        return .needsConsent([.deleteVolumes], error)
+            cause: causes.joined(separator: "; "), hint: "\(hint)\(copy, after: "; to start the pod again afterwards, ")")
+        return .needsConsent([canMove ? .moveVolumes : .deleteVolumes], error)
     }
+
+    private static let limitsOfMoves = "only a folder on a host or local machine whose login and kubelet work can be moved"
 
     var pods: Verdict? {
         guard plan.mayEndPods else { return nil }

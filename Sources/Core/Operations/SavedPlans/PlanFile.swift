@@ -166,7 +166,7 @@ extension Step {
             .connect, .stageBinaries, .installBinaries, .installContent, .keepRecoveryKit, .startEtcd, .startServices, .waitForAPI,
             .applyManifests,
             .admitNode,
-            .setRoute, .markEtcd, .startMachine, .validateNode,
+            .setRoute, .markEtcd, .startMachine, .validateNode, .uncordonNode,
         ].contains(action.name)
     }
 }

@@ -70,6 +70,7 @@ struct SavedPlanRun {
         }
         var plan = file.plan
         plan.outages = planned.plan.outages
+        plan.volumeMoves = planned.plan.volumeMoves
         plan.pools = planned.plan.pools
         plan.consents = planned.plan.consents
         plan.startsFirst = planned.plan.startsFirst

@@ -42,8 +42,9 @@ extension ClusterState {
 
 extension WaitingVolume {
     func cause(on machine: DesiredMachine) -> String {
-        "\(folder.title) has no data in \(TerminalText.clean(folder.path)) on \(machine.host.map { "\($0.address)" } ?? machine.name), "
-            + "so its pod waits"
+        let content = isOutdated == true ? "only an old or partial copy, marked by \(HostVolume.outdatedMark)," : "no data"
+        let host = machine.host.map { "\($0.address)" } ?? machine.name
+        return "\(folder.title) has \(content) in \(TerminalText.clean(folder.path)) on \(host), so its pod waits"
     }
 }
 

@@ -97,6 +97,12 @@ public enum TerminalText {
     /// Returns a count with its noun: `1 error`, `2 errors`.
     public static func counted(_ count: Int, _ noun: String) -> String { "\(count) \(noun)\(count == 1 ? "" : "s")" }
 
+    /// Formats a number of bytes, rounded down: `12 kB`, `340 MB`, `25 GB`.
+    public static func size(_ bytes: Int) -> String {
+        if bytes < 1_000_000 { return "\(bytes / 1000) kB" }
+        return bytes < 10_000_000_000 ? "\(bytes / 1_000_000) MB" : "\(bytes / 1_000_000_000) GB"
+    }
+
     /// Lists the first items and counts the rest, as in `a, b and 3 more`.
     public static func listed(_ items: [String], atMost limit: Int) -> String {
         items.prefix(limit).joined(separator: ", ") + (items.count > limit ? " and \(items.count - limit) more" : "")

@@ -110,6 +110,7 @@ struct PullFirst {
     private func destinations(of pod: PodObservation, from old: NodeObservation) async -> [NodeObservation] {
         var found = await nodes.openNodes.filter { $0.name != old.name && pod.placement.allows(labels: $0.labels, taints: $0.taints) }
         func prefer(_ isBetter: (NodeObservation) -> Bool) { if found.contains(where: isBetter) { found = found.filter(isBetter) } }
+        prefer { $0.name == wait.destination }
         // A cloud's disks stay in their zone.
         if pod.claims != nil { prefer { $0.labels[DesiredNodes.zoneLabel] == old.labels[DesiredNodes.zoneLabel] } }
         prefer { !$0.taints.contains(DesiredNode.leavingTaint) }

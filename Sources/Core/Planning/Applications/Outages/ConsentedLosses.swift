@@ -45,6 +45,12 @@ public struct ConsentedLosses {
             evicted.filter { $0.controller == nil }.map {
                 Loss(subject: $0.owner, explanation: "the pod \($0.title) has no controller that re-creates it")
             }
+        case .moveVolumes:
+            (plan.volumeMoves ?? []).flatMap { move in
+                move.volumes.map {
+                    Loss(subject: "\($0.claim) \(move.to)", explanation: "the volume of claim \($0.claim) moves to \(move.to)")
+                }
+            }
         case .deleteVolumes:
             deletedVolumes.map { volume in
                 let (claim, nodes) = ("\(volume.namespace)/\(volume.claim)", volume.nodes.joined(separator: ", "))

@@ -39,7 +39,7 @@ public struct OutageForecast {
         var result = Result()
         guard !input.plan.takesClusterDown, input.plan.mayEndPods, input.seen.cluster.workload?.pods.isEmpty == false else { return result }
         var forecast = OutageForecast(input)
-        var outages: [Outage] = []
+        var outages = input.sharedVolumeOutages
         for (application, pods) in forecast.pods.filter(\.isServing).byApplication {
             if let outage = forecast.outage(of: application, pods: pods) { outages.append(outage) }
         }
@@ -228,6 +228,20 @@ public struct OutageForecast {
 }
 
 extension ForecastInput {
+    /// The applications whose pods all use one moved volume. They needn't be ready, because an interrupted move may have stopped them.
+    fileprivate var sharedVolumeOutages: [Outage] {
+        guard let moves = plan.volumeMoves else { return [] }
+        return pods.byApplication.compactMap { application, pods in
+            guard pods.count > 1, let move = moves.first(where: { move in pods.allSatisfy { $0.uses(anyOf: move.claims) } }) else {
+                return nil
+            }
+            var outage = Outage(
+                application, .noOtherNode, pods: pods, "down while the volume that its pods share is moved", needsConsent: false)
+            outage.nodes = [move.from]
+            return outage
+        }
+    }
+
     fileprivate var quotaOutages: [Outage] {
         guard !quotaLimits.isEmpty else { return [] }
         return evictedPods.compactMap { application, pod in
@@ -268,6 +282,7 @@ extension DrainOverrides {
             case .skipPodWait: skipsPodWait == true
             case .deleteEmptyDirData: deletesEmptyDirData
             case .deleteUnmanagedPods: deletesUnmanagedPods
+            case .moveVolumes: movesVolumes == true
             case .deleteVolumes: deletesVolumes == true
             case .deleteCustomObjects: deletesCustomObjects == true
             case .deleteManifestData: deletesManifestData == true

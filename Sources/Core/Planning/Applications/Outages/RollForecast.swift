@@ -61,8 +61,9 @@ struct RollForecast {
         let leaving = Dictionary(retired.map { ($0.entry.name, $0.entry.zone) }, uniquingKeysWith: { first, _ in first })
         let newZones = Set((fleet.poolChanges.flatMap { $0.added + $0.swaps.map(\.new) } + control.swaps.map(\.new)).map(\.zone))
         let rejoining = Set(retired.map(\.entry).filter(input.keepsVolumes).map(\.name))
+        let moving = Set(retired.filter(input.movesVolumes).map(\.entry.name))
         describeReturningVolumes(volumes.filter(\.nodes.isEmpty).compactMap(\.folder), fleet, input: input)
-        for volume in volumes where !volume.nodes.isEmpty {
+        for volume in volumes where !volume.nodes.isEmpty && !moving.contains(volume.movableFolder?.node ?? "") {
             let zones = volume.nodes.compactMap { leaving[$0] }
             guard zones.count == volume.nodes.count, volume.isOfMachine || newZones.isDisjoint(with: zones) else { continue }
             let pods = workload.pods.filter { $0.namespace == volume.namespace && $0.claims?.contains(volume.claim) == true }.map(\.title)
@@ -335,7 +336,8 @@ extension Planner {
     static func deletedVolumes(_ plan: Plan, seen: Observation, later: Set<String> = []) -> [BoundVolume] {
         guard let volumes = seen.cluster.workload?.boundVolumes else { return [] }
         let going = plan.targets(of: .deleteMachine).intersection(seen.machines { $0.power != .absent }).union(later)
-        return volumes.filter { $0.isOfMachine && !$0.nodes.isEmpty && going.isSuperset(of: $0.nodes) }
+        let moved = Set((plan.volumeMoves ?? []).flatMap(\.claims))
+        return volumes.filter { $0.isOfMachine && !$0.nodes.isEmpty && going.isSuperset(of: $0.nodes) && !moved.contains($0.claimTitle) }
     }
 }
 

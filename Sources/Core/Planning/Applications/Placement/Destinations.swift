@@ -43,7 +43,7 @@ struct Destinations {
         let deleted = plan.targets(of: .deleteNode).subtracting(designs.keys)
         let stopped = Set(seen.cloud.machines.filter { $0.status != .running }.map(\.name))
         zones = observed.compactMapValues { $0.labels[DesiredNodes.zoneLabel] }
-        volumes = VolumeGroups(seen.cluster.workload?.boundVolumes ?? [])
+        volumes = VolumeGroups((seen.cluster.workload?.boundVolumes ?? []).applying(plan.volumeMoves ?? []))
         for node in seen.cluster.nodes where !deleted.contains(node.name) {
             let design = designs[node.name]
             let staleTaints = design?.staleTaints(on: node) ?? []
@@ -116,13 +116,16 @@ struct Destinations {
         return choice
     }
 
-    /// Returns the positions of the nodes that can mount each group of volumes. A new node can mount the disks of its zone.
+    /// Returns the positions of the nodes that can mount each group of volumes. A new node can mount the disks of its zone, and the
+    /// volumes that are moved to it.
     func reaches(among nodes: [Node]) -> [Set<Int>] {
         let existing = Dictionary(grouping: nodes.indices.filter { !nodes[$0].isNew }) { nodes[$0].place }
         let new = Dictionary(grouping: nodes.indices.filter { nodes[$0].isNew }) { nodes[$0].model.labels[DesiredNodes.zoneLabel] }
+        let newByName = Dictionary(grouping: nodes.indices.filter { nodes[$0].isNew }) { nodes[$0].model.name }
         return volumes.all.indices.map { group in
             let names = volumes.nodes(of: group)
-            let arriving: [Int] = volumes.isOfMachine(group) ? [] : Set(names.map { zones[$0] }).flatMap { new[$0] ?? [] }
+            let arriving: [Int] =
+                volumes.isOfMachine(group) ? names.flatMap { newByName[$0] ?? [] } : Set(names.map { zones[$0] }).flatMap { new[$0] ?? [] }
             return Set(names.flatMap { existing[$0] ?? [] }).union(arriving)
         }
     }

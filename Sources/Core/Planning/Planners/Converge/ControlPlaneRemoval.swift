@@ -39,8 +39,9 @@ struct ControlPlaneRemoval {
     private func drain(_ machine: Retirement, after: [String]) -> [String] {
         let node = Address(.node, machine.entry.name)
         guard fleet.input.seen.nodes[node.name] != nil else { return after }
-        let cordoned = builder.add(node, .cluster(.cordonNode), after: after, reason: machine.reason)
-        let options = fleet.input.drainOptions(removing: machine.entry, from: nil)
+        let reopened = builder.reopenForMove(machine, of: fleet, after: [])
+        let cordoned = builder.add(node, .cluster(.cordonNode), after: after + reopened, reason: machine.reason)
+        let options = fleet.input.drainOptions(removing: machine, from: nil)
         return [builder.add(node, .cluster(.drainNode(options: options)), after: [cordoned], reason: machine.reason)]
     }
 

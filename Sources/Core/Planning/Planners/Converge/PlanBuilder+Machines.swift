@@ -27,6 +27,17 @@ extension PlanBuilder {
         return Set(each).count == 1 ? each[0] : each.joined(separator: ", ")
     }
 
+    /// Uncordons a node that an interrupted run was draining, if its volumes move. A stopped pod then runs again until its next turn.
+    /// - Returns: the step, if there is one.
+    func reopenForMove(_ machine: Retirement, of fleet: FleetSituation, after: [String]) -> [String] {
+        let name = machine.entry.name
+        guard fleet.input.movesVolumes(of: machine), fleet.input.seen.nodes[name]?.annotations[DesiredNode.cordonAnnotation] != nil else {
+            return []
+        }
+        let reason = Reason("spec.unschedulable", old: "set by a run that did not reach its end", new: "reverted until its volumes move")
+        return [add(Address(.node, name), .cluster(.uncordonNode), after: after, reason: reason)]
+    }
+
     /// Stops a drained machine's kubelet before its node is deleted.
     func stopKubelet(of machine: Retirement, after: [String]) -> String {
         let name = machine.entry.name

@@ -27,14 +27,16 @@ struct WorkerRemoval {
         }
         switch machine.method {
         case .drain:
+            let reopened = builder.reopenForMove(machine, of: fleet, after: apiReady)
+            before += reopened
             if isTainted {
-                before.append(builder.add(node, .cluster(.taintNode), after: tainted, reason: machine.reason))
+                before.append(builder.add(node, .cluster(.taintNode), after: tainted + reopened, reason: machine.reason))
             }
             let pool = fleet.spec.pools.first { $0.name == changeSet.pool }
             let cordoned = builder.add(
                 node, .cluster(.cordonNode), after: before, takes: taken(),
                 guards: pool == nil ? [] : [.poolAvailable(pool: changeSet.pool, least: changeSet.least)], reason: machine.reason)
-            let options = fleet.input.drainOptions(removing: machine.entry, from: pool)
+            let options = fleet.input.drainOptions(removing: machine, from: pool)
             let drained = builder.add(node, .cluster(.drainNode(options: options)), after: [cordoned], reason: machine.reason)
             before = [builder.stopKubelet(of: machine, after: [drained])]
         case .stop:

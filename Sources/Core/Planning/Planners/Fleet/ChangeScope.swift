@@ -74,6 +74,8 @@ public struct DrainOverrides: Codable, Sendable, Equatable {
     public var deletesUnmanagedPods: Bool
     /// Whether volumes on a machine's own disk may be deleted with it. Nil, as written by older versions, means no.
     public var deletesVolumes: Bool?
+    /// Whether such volumes are copied to another machine first. Nil means no.
+    public var movesVolumes: Bool?
     /// Whether custom resources may be deleted when they are removed from the manifests. Nil means no.
     public var deletesCustomObjects: Bool?
     /// Whether that also holds for the CRDs and volume claims of stored manifests. Nil means no.

@@ -14,7 +14,7 @@ import Testing
     }
 
     /// A replacing roll validates only the first machine. An in-place roll validates each one.
-    @Test(arguments: [(UpdateStrategy.replace, 1, 262, 372), (.inPlace, 10, 194, 402)])
+    @Test(arguments: [(UpdateStrategy.replace, 1, 262, 402), (.inPlace, 10, 194, 432)])
     func rollOfTenMachinesObservesOnlyToPlanAndVerify(_ strategy: UpdateStrategy, validated: Int, mostScripts: Int, mostCalls: Int)
         async throws
     {

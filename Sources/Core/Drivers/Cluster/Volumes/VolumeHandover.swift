@@ -39,8 +39,15 @@ package struct VolumeHandover {
         let volume: HostVolume
         let hasData: Bool
         let wasEmpty: Bool
+        let isOutdated: Bool
 
-        var isReady: Bool { hasData || wasEmpty || volume.acceptsEmpty }
+        var isReady: Bool { hasData || !isOutdated && (wasEmpty || volume.acceptsEmpty) }
+
+        var waiting: WaitingVolume {
+            var waiting = WaitingVolume(volume.folder, isReady: isReady)
+            waiting.isOutdated = isOutdated ? true : nil
+            return waiting
+        }
     }
 
     private let machine: MachineEntry
@@ -70,8 +77,8 @@ package struct VolumeHandover {
         var record = try await record(of: hostKey) ?? Record(hostKey: hostKey)
         record.nodes.insert(machine.name)
         // A volume that can't be checked counts as having data.
-        if isReachable, let filled = try? await positionsWithData(own) {
-            record.empty.formUnion(own.indices.filter { !filled.contains($0) }.map { own[$0].uid })
+        if isReachable, let found = try? await findData(of: own) {
+            record.empty.formUnion(Set(own.indices).subtracting(found.withData).subtracting(found.outdated).map { own[$0].uid })
         }
         try await save(record)
     }
@@ -85,12 +92,12 @@ package struct VolumeHandover {
             if let text = record.data["replacing"]?.text,
                 let volume = HostVolume(try JSONDecoder().decode(JSONValue.self, from: Data(text.utf8)))
             {
-                try await replace(volume)
+                try await cluster.replace(volume, on: machine.name)
             }
             let candidates = try await candidates(in: record)
             if candidates.contains(where: \.isReady) { try await beforeReplacing() }
             for candidate in candidates where candidate.isReady { try await adopt(candidate, noting: &record, context: context) }
-            let waiting = candidates.filter { !$0.isReady }.map { WaitingVolume($0.volume.folder, isReady: false) }
+            let waiting = candidates.filter { !$0.isReady }.map(\.waiting)
             for volume in waiting { context.warn(state.warning(about: volume, on: machine.design).text) }
             if waiting.isEmpty {
                 try await cluster.delete(record.object)
@@ -107,7 +114,7 @@ package struct VolumeHandover {
     package func waitingVolumes() async throws -> [WaitingVolume] {
         var all: [WaitingVolume] = []
         for record in try await records() {
-            all += try await candidates(in: record).map { WaitingVolume($0.volume.folder, isReady: $0.isReady) }
+            all += try await candidates(in: record).map(\.waiting)
         }
         return all
     }
@@ -122,25 +129,7 @@ package struct VolumeHandover {
         }
         record.data["replacing"] = .string(String(decoding: try JSONEncoder().encode(volume.original), as: UTF8.self))
         try await save(record)
-        try await replace(volume)
-    }
-
-    /// Replaces the object, or finishes an interrupted replacement. No provisioner erases the data of a volume that is still claimed.
-    private func replace(_ volume: HostVolume) async throws {
-        func currentUID() async throws -> String? { try await cluster.get(volume.original)?["metadata"]?["uid"]?.text }
-        if try await currentUID() == volume.uid {
-            // In the other order, Kubernetes would add its finalizer again.
-            try await cluster.delete(volume.original)
-            try await cluster.removeFinalizers(of: volume.original)
-        }
-        switch try await currentUID() {
-        case nil: try await cluster.apply(volume.copy(on: machine.name))
-        case volume.uid:
-            throw SlipwayError(
-                .failed, doing: "taking over the volume \(volume.name)", cause: "its object for \(volume.node) still exists",
-                hint: "run the same command again", retry: .transient)
-        default: break
-        }
+        try await cluster.replace(volume, on: machine.name)
     }
 
     // MARK: Reading
@@ -183,14 +172,17 @@ package struct VolumeHandover {
             state.destination(of: volume.folder) == nil ? former.contains(volume.node) : isOwn(record) && isCopiedHere(volume)
         }
         guard !left.isEmpty else { return [] }
-        let filled = try await positionsWithData(left)
-        return left.enumerated().map { Candidate(volume: $1, hasData: filled.contains($0), wasEmpty: empty.contains($1.uid)) }
+        let found = try await findData(of: left)
+        return left.enumerated().map {
+            Candidate(
+                volume: $1, hasData: found.withData.contains($0), wasEmpty: empty.contains($1.uid), isOutdated: found.outdated.contains($0))
+        }
     }
 
-    private func positionsWithData(_ volumes: [HostVolume]) async throws -> Set<Int> {
+    private func findData(of volumes: [HostVolume]) async throws -> VolumeData.Findings {
         let script = VolumeData.checkScript(volumes.map(\.folder.path))
         let result = try await login.run(script, on: machine.name, state: state, doing: "looking for the data of its volumes")
-        return VolumeData.positions(in: result.text)
+        return VolumeData.Findings(result.text)
     }
 
     private func volumes(at path: String = HostVolume.listPath) async throws -> [HostVolume] {
@@ -198,4 +190,29 @@ package struct VolumeHandover {
     }
 
     private func save(_ record: Record) async throws { try await cluster.apply(record.object.merging(["data": .object(record.data)])) }
+}
+
+extension ClusterAccess {
+    /// Replaces a volume's object with one on another node, or finishes an interrupted replacement.
+    func replace(_ volume: HostVolume, on node: String) async throws {
+        try await remove(volume)
+        guard try await get(volume.original) == nil else { return }
+        try await apply(volume.copy(on: node))
+        guard let claim = volume.folder.claim?.split(separator: "/"), claim.count == 2 else { return }
+        // The claim is `Lost` now, and its pod can't be scheduled. Kubernetes would correct that too, but takes up to 15 seconds.
+        try? await patch(path: "/api/v1/namespaces/\(claim[0])/persistentvolumeclaims/\(claim[1])/status", ["status": ["phase": "Bound"]])
+    }
+
+    /// Deletes a volume's object, unless it was replaced already. No provisioner erases the data of a volume that is still claimed.
+    func remove(_ volume: HostVolume) async throws {
+        func exists() async throws -> Bool { try await get(volume.original)?["metadata"]?["uid"]?.text == volume.uid }
+        guard try await exists() else { return }
+        // In the other order, Kubernetes would add its finalizer again.
+        try await delete(volume.original)
+        try await removeFinalizers(of: volume.original)
+        guard try await exists() else { return }
+        throw SlipwayError(
+            .failed, doing: "taking over the volume \(volume.name)", cause: "its object for \(volume.node) still exists",
+            hint: "run the same command again", retry: .transient)
+    }
 }
