@@ -12,7 +12,7 @@ readonly lanes=2
 
 # The other benchmarks create, roll, grow and upgrade clusters, which the daily stories do too.
 readonly daily_benchmarks=(planning rolls growth validate loss calls state aws hetzner help hosts)
-readonly long_benchmarks=(api-reads api-traffic api-pace create add kubeadm)
+readonly long_benchmarks=(api-reads api-traffic api-pace create add kubeadm volume)
 
 tiers() { "$root/scripts/testing/tiers" "$@"; }
 # Joins filters into one. A shared anchor lets the runner reject most names at their first character.
