@@ -21,7 +21,8 @@ extension Redactor {
         var position = 0
         var previous = ""
         for literal in JSONStringLiteral.all(in: json) {
-            let (range, text) = (literal.range, literal.text)
+            let range = literal.range
+            let text = literal.text
             let separator = json[position..<range.lowerBound]
             let isMemberValue = separator.elementsEqual(":".utf8) || separator.elementsEqual(" : ".utf8)
             let isSecret = isMemberValue && !Self.publicNames.contains(previous) && patterns.isSecret(name: previous, value: text)
@@ -32,7 +33,8 @@ extension Redactor {
             let redacted = isSecret ? Self.marker : word + shown
             result += separator
             if redacted == text { result += json[range] } else { result += try encoder.encode(redacted) }
-            (position, previous) = (range.upperBound, text)
+            position = range.upperBound
+            previous = text
         }
         return result + json[position...]
     }

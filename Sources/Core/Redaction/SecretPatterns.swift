@@ -44,7 +44,9 @@ struct SecretPatterns: Sendable {
 
     private static func makePrivateKeyRules() throws -> [Rule] {
         let label = "[A-Z0-9 ]{0,30}PRIVATE KEY(?: BLOCK)?-----"
-        let (begin, end, base64) = ("-----BEGIN \(label)", "-----END \(label)", "[A-Za-z0-9+/=]")
+        let begin = "-----BEGIN \(label)"
+        let end = "-----END \(label)"
+        let base64 = "[A-Za-z0-9+/=]"
         // In a journal, each line of a key follows a time stamp and a unit name.
         let prefix = #"(?:.*\h)?"#
         return [

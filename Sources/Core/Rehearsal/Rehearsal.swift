@@ -81,7 +81,8 @@ public struct Rehearsal: Codable, Sendable, Equatable {
     private static func most(_ steps: [Step]) -> Int {
         // At equal times, ends sort before starts.
         let changes = steps.flatMap { [($0.start, 1), ($0.end, -1)] }.sorted { ($0.0, $0.1) < ($1.0, $1.1) }
-        var (running, most) = (0, 0)
+        var running = 0
+        var most = 0
         for (_, change) in changes {
             running += change
             most = max(most, running)
@@ -93,7 +94,8 @@ public struct Rehearsal: Codable, Sendable, Equatable {
 extension Array {
     /// Returns the index of the first element that satisfies the predicate, which must also hold for all later elements.
     fileprivate func partitionIndex(where isBeyond: (Element) -> Bool) -> Int {
-        var (low, high) = (0, count)
+        var low = 0
+        var high = count
         while low < high {
             let middle = (low + high) / 2
             if isBeyond(self[middle]) { high = middle } else { low = middle + 1 }

@@ -8,7 +8,8 @@ package enum Gzip {
         var storage = z_stream()
         return try withUnsafeMutablePointer(to: &storage) { stream in
             // Adding 16 to the window size selects the gzip header. The memory level is zlib's default.
-            let (windowBits, memoryLevel): (Int32, Int32) = (MAX_WBITS + 16, 8)
+            let windowBits: Int32 = MAX_WBITS + 16
+            let memoryLevel: Int32 = 8
             let status = deflateInit2_(
                 stream, Z_DEFAULT_COMPRESSION, Z_DEFLATED, windowBits, memoryLevel, Z_DEFAULT_STRATEGY, ZLIB_VERSION,
                 Int32(MemoryLayout<z_stream>.size))

@@ -27,7 +27,9 @@ public struct OutputPath: Sendable {
         guard !path.isEmpty else { throw SystemError(path, ENOENT) }
         var folders = [try OutputFolder(rootOf: path)]
         var rest = Self.names(in: path.hasPrefix("/") ? path : try Self.currentFolder(for: path) + "/" + path)[...]
-        var (links, last, isStream) = (0, ".", false)
+        var links = 0
+        var last = "."
+        var isStream = false
         while let name = rest.popFirst(), let folder = folders.last {
             if name == ".." && folders.count > 1 { folders.removeLast() }
             if name == "." || name == ".." { continue }

@@ -112,7 +112,8 @@ final class CompressedFiles: Sendable {
             input.deallocate()
             output.deallocate()
         }
-        var (original, compressed) = (0, 0)
+        var original = 0
+        var compressed = 0
         while true {
             let count = read(source.number, input.baseAddress, input.count)
             guard count > 0 else { return count == 0 }
@@ -135,7 +136,9 @@ final class CompressedFiles: Sendable {
             input.deallocate()
             output.deallocate()
         }
-        var (offset, size, isInFrame) = (0, 0, false)
+        var offset = 0
+        var size = 0
+        var isInFrame = false
         while true {
             let count = pread(copy.number, input.baseAddress, input.count, off_t(offset))
             guard count > 0 else { return count == 0 && !isInFrame ? size : nil }

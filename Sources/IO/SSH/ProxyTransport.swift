@@ -82,7 +82,8 @@ private final class ProxyProcess: Sendable {
             posix_spawn_file_actions_adddup2(&actions, source, target)
         }
         // Slipway blocks and ignores signals, and a child would inherit that.
-        var (all, none) = (sigset_t(), sigset_t())
+        var all = sigset_t()
+        var none = sigset_t()
         sigfillset(&all)
         sigemptyset(&none)
         posix_spawnattr_setsigdefault(&attributes, &all)

@@ -97,7 +97,10 @@ public struct AddonRecord: Sendable, Equatable {
             // Names of roles and role bindings may contain spaces.
             let parts = text.split(separator: " ", maxSplits: 3, omittingEmptySubsequences: false).map(String.init)
             guard parts.count == 4 else { return nil }
-            (apiVersion, kind, namespace, name) = (parts[0], parts[1], parts[2], parts[3])
+            apiVersion = parts[0]
+            kind = parts[1]
+            namespace = parts[2]
+            name = parts[3]
         }
 
         /// The reference for display.

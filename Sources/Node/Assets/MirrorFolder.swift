@@ -65,7 +65,8 @@ public enum MirrorFolder {
 
     private static func keep(_ asset: AssetFile, as file: ReleaseFile, in folder: String) async throws {
         let base = Addresses.mirror(folder)[file.upstream]
-        let (path, checksums) = ("\(base)/\(file.path)", "\(base)/\(file.checksums)")
+        let path = "\(base)/\(file.path)"
+        let checksums = "\(base)/\(file.checksums)"
         do {
             try await BlockingWork.run {
                 try OutputPath.check(path)

@@ -60,7 +60,10 @@ public final class NodeDigests: Sendable {
         var groups: [DesiredMachine: [Int]] = [:]
         for (index, machine) in machines.enumerated() where Self.fitsPattern(machine.name, machine.podCIDR) {
             var shared = machine
-            (shared.name, shared.podCIDR, shared.ordinal, shared.replaces) = ("", .everywhere, 0, nil)
+            shared.name = ""
+            shared.podCIDR = .everywhere
+            shared.ordinal = 0
+            shared.replaces = nil
             groups[shared, default: []].append(index)
         }
         let digests = Mutex([String?](repeating: nil, count: machines.count))
@@ -135,7 +138,8 @@ private struct Pattern: Sendable {
         let signs: [(place: Place, bytes: [UInt8])] = [
             (.name, Array(Self.name.utf8)), (.range, Array(Self.numbers.utf8)), (.hardware, Array(Self.hexadecimal.utf8)),
         ]
-        var (start, index) = (0, 0)
+        var start = 0
+        var index = 0
         var next: Place?
         func add(_ piece: [UInt8], to pattern: inout Pattern) {
             if let next { pattern.rest.append((next, piece)) } else { pattern.begun.update(data: piece) }

@@ -17,9 +17,12 @@ public struct SettingsChange: Sendable {
     /// Returns nil if nothing differs, or if the machine has never had a complete delivery.
     public init?(on facts: HostFacts?, to wanted: NodeSettings, role: MachineRole, nodeServices: [NodeService] = NodeService.node) {
         guard let facts, facts.specDigest != nil else { return nil }
-        let (old, new) = (facts.settings ?? [:], wanted.summary)
+        let old = facts.settings ?? [:]
+        let new = wanted.summary
         guard old != new else { return nil }
-        (self.old, self.new, self.wanted) = (old, new, wanted)
+        self.old = old
+        self.new = new
+        self.wanted = wanted
         all = (role == .controlPlane ? NodeService.controlPlane : []) + nodeServices
         names = Set(old.keys).union(new.keys).filter { old[$0] != new[$0] }.sorted()
     }

@@ -161,7 +161,9 @@ private struct PartReader {
         func names(_ name: CAName) -> (certificate: String, key: String) {
             (prefix + ClusterSecrets.Part.certificate(name), prefix + ClusterSecrets.Part.key(name))
         }
-        let (kubernetes, etcd, frontProxy) = (names(.kubernetes), names(.etcd), names(.frontProxy))
+        let kubernetes = names(.kubernetes)
+        let etcd = names(.etcd)
+        let frontProxy = names(.frontProxy)
         let first = readAuthority(certificate: kubernetes.certificate, key: kubernetes.key)
         let second = readAuthority(certificate: etcd.certificate, key: etcd.key)
         let third = readAuthority(certificate: frontProxy.certificate, key: frontProxy.key)

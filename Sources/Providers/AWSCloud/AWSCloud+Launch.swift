@@ -78,7 +78,8 @@ extension AWSCloud {
         guard let settings = request.cloud?.aws else {
             throw SlipwayError(.bug, doing: "creating the machine", cause: "the request has no AWS settings")
         }
-        let (role, zone) = (request.role, request.zone)
+        let role = request.role
+        let zone = request.zone
         let subnet = try await part("subnet of \(zone)", of: request.cluster) { $0.subnets[$0.place(of: role).use]?[zone] }
         let group = try await part("security group", of: request.cluster) { $0.groups[role] }
         let place = try await ids(request.cluster).place(of: role)

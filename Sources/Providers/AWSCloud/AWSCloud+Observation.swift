@@ -8,7 +8,10 @@ extension AWSCloud {
     public func observe(_ cluster: ClusterIdentity) async throws -> CloudObservation {
         try await at(Address(.cluster, cluster.name), doing: "observing AWS") {
             let inventory = try await inventory(cluster)
-            known.withLock { ($0.observed[cluster.uid], $0.leftovers[cluster.uid]) = (inventory, nil) }
+            known.withLock {
+                $0.observed[cluster.uid] = inventory
+                $0.leftovers[cluster.uid] = nil
+            }
             var observation = CloudObservation(machines: inventory.machines, routes: inventory.podRoutes)
             if let id = inventory.vpc?.vpcId, let cidr = inventory.vpc?.cidrBlock.flatMap({ IPv4CIDR($0) }) {
                 // A partly created network has no endpoint yet. The planner detects that from its parts.

@@ -11,7 +11,8 @@ extension AWSInventory {
         if let id = vpc?.vpcId, let cidr = vpc?.cidrBlock { parts[AWSNetworkPart.vpc] = sharesVPC ? AWSNetworkPart.shared(id) : cidr }
         for subnet in subnets {
             guard let zone = subnet.availabilityZone, let cidr = subnet.cidrBlock else { continue }
-            let (id, use) = (subnet.subnetId ?? "", use(of: subnet))
+            let id = subnet.subnetId ?? ""
+            let use = use(of: subnet)
             guard sharedSubnets?.use(of: id) == nil else {
                 parts[AWSNetworkPart.subnet(zone, use)] = AWSNetworkPart.shared(id)
                 continue

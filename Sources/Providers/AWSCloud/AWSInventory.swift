@@ -143,7 +143,8 @@ struct AWSInventory: Sendable {
                 }
             }
             var found = LoadBalancer(loadBalancer: try await loadBalancer.value, group: try await group.value)
-            let (arn, groupArn) = (found.loadBalancer?.loadBalancerArn, found.group?.targetGroupArn)
+            let arn = found.loadBalancer?.loadBalancerArn
+            let groupArn = found.group?.targetGroupArn
             let listener = tasks.start {
                 try await arn.asyncMap { arn in
                     try await aws.pages(ELBv2.DescribeListenersRequest(loadBalancerArn: arn)).flatMap(\.listeners).first {

@@ -92,7 +92,10 @@ extension SecurityRule {
         let description = SecurityRule.mark + purpose
         // For ICMP the "ports" are type and code, -1 for all.
         var permission = EC2.IpPermission(fromPort: port, ipProtocol: ipProtocol, toPort: port)
-        if ipProtocol == "icmp" { (permission.fromPort, permission.toPort) = (port ?? -1, code ?? -1) }
+        if ipProtocol == "icmp" {
+            permission.fromPort = port ?? -1
+            permission.toPort = code ?? -1
+        }
         switch peer {
         case .range(let range): permission.ipRanges = [EC2.IpRange(cidrIp: "\(range)", description: description)]
         case .prefixList(let id): permission.prefixListIds = [EC2.PrefixListId(description: description, prefixListId: id)]

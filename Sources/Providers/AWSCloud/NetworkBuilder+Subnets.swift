@@ -40,7 +40,8 @@ extension NetworkBuilder {
 
     /// Returns the tags that controllers use to choose subnets for load balancers. Without them, other tagged subnets are preferred.
     private func balancerRoles(_ use: AWSSubnetUse) -> [String: String] {
-        let (outside, inside) = ("kubernetes.io/role/elb", "kubernetes.io/role/internal-elb")
+        let outside = "kubernetes.io/role/elb"
+        let inside = "kubernetes.io/role/internal-elb"
         guard desired.isPrivate else { return [outside: "1", inside: "1"] }
         return use == .edge ? [outside: "1"] : [inside: "1"]
     }
@@ -78,7 +79,8 @@ extension NetworkBuilder {
             tags[AWSTags.routeTable] = kind.text
             wanted.append(AWSInventory.filter("tag:\(AWSTags.routeTable)", kind.text))
         }
-        let (all, there) = (tags, wanted)
+        let all = tags
+        let there = wanted
         return try await cloud.once(
             find: { try await aws.pages(EC2.DescribeRouteTablesRequest(filters: there)).flatMap(\.routeTables).first?.routeTableId },
             make: {

@@ -30,7 +30,9 @@ struct RequiredPermissions: Sendable {
         let targets = Resource.new(service: "elasticloadbalancing", path: "targetgroup/\(inside)")
         let sharedTable = Resource.existing(service: "ec2", path: "route-table/rtb-0123456789abcdef0")
         let zone = Resource.existing(service: "route53", path: "hostedzone/Z0123456789ABCDEF")
-        let (ownsVPC, ownsSubnets, hasNAT) = (desired.sharedVPC == nil, !desired.sharesSubnets, !desired.natZones.isEmpty)
+        let ownsVPC = desired.sharedVPC == nil
+        let ownsSubnets = !desired.sharesSubnets
+        let hasNAT = !desired.natZones.isEmpty
 
         need("CreateSecurityGroup", "AuthorizeSecurityGroupIngress", "CreateTags", on: .ec2("security-group", "sg"))
         need("RunInstances", "ModifyInstanceAttribute", on: .ec2("instance", "i"))

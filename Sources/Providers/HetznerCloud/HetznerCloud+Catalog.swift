@@ -8,7 +8,8 @@ extension HetznerCloud {
 
     public func shortages(of kinds: [MachineKind], in spec: Cluster) async throws -> [Shortage] {
         try await at(Address(.cluster, spec.name), doing: provider.traits.checkingOffers) { () async throws -> [Shortage] in
-            let (names, types) = (try await locations().map(\.name).sorted(), try await serverTypes())
+            let names = try await locations().map(\.name).sorted()
+            let types = try await serverTypes()
             var shortages: [Shortage] = []
             for kind in kinds {
                 guard names.contains(kind.zone) else {

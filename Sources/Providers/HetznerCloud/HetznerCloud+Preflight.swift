@@ -31,7 +31,8 @@ extension HetznerCloud {
             guard let type = try await serverTypes().first(where: { $0.name == instanceType }),
                 let server = try await observedInventory(cluster).servers.first(where: { $0.name == machine }), type.disk < server.diskSize
             else { return nil }
-            let (own, offered) = (Int(server.diskSize), Int(type.disk))
+            let own = Int(server.diskSize)
+            let offered = Int(type.disk)
             return Obstacle(
                 "\(machine) has a disk of \(own) GB, which can't shrink to the \(offered) GB of \(instanceType)",
                 hint: "choose a type with at least \(own) GB")

@@ -51,7 +51,8 @@ extension HetznerCloud {
                 add("primary_ips", "type", "ipv4", in: location, as: "public addresses")
             }
         }
-        let (home, part) = (groups.first?.zones.first ?? "", settings.addressPart)
+        let home = groups.first?.zones.first ?? ""
+        let part = settings.addressPart
         if settings.usesFloatingAddressService {
             add("floating_ips", "type", "ipv4", in: home, as: "the \(part)")
         } else {

@@ -120,7 +120,8 @@ public actor HostLogins {
             root.user = user
             do {
                 _ = try await ssh.run(HostScript(.login, ":"), on: root, timeout: timeout)
-                (endpoints[loginKey], found) = (EndpointResolver.Resolved(endpoint: root), .success(nil))
+                endpoints[loginKey] = EndpointResolver.Resolved(endpoint: root)
+                found = .success(nil)
             } catch let refusal as SlipwayError where refusal.isLoginRefused {
                 // sudo's refusal says more.
             }

@@ -69,7 +69,8 @@ struct HostSurvey: Sendable, Equatable {
             }
         }
         tags = facts.first("tags").flatMap { try? JSONDecoder().decode(NetworkTags.self, from: Data($0.utf8)) }
-        (mark, cleanerChecksum) = (facts.first("mark"), facts.first("cleaner"))
+        mark = facts.first("mark")
+        cleanerChecksum = facts.first("cleaner")
         peersDigest = facts.first("peers")
         if facts.first("installed") != nil {
             var found = Installation(executables: Set(facts.all("executable")))

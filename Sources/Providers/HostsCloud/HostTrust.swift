@@ -16,13 +16,18 @@ struct HostTrust {
         var survey = survey
         if var claimFile = survey.claimFile, let member = member(claimFile, at: host) {
             let design = member.design
-            (claimFile.role, claimFile.zone, claimFile.address) = (design.role, design.zone, member.address ?? claimFile.address)
+            claimFile.role = design.role
+            claimFile.zone = design.zone
+            claimFile.address = member.address ?? claimFile.address
             claimFile.tags[Tag.pool] = design.pool
             claimFile.tags[Tag.role] = design.role.rawValue
             claimFile.tags[Tag.podCIDR] = "\(design.podCIDR)"
             survey.claimFile = claimFile
         }
-        if survey.claimFile.map({ isControlPlane($0, at: host) }) != true { (survey.tags, survey.peerKeys) = (nil, [:]) }
+        if survey.claimFile.map({ isControlPlane($0, at: host) }) != true {
+            survey.tags = nil
+            survey.peerKeys = [:]
+        }
         return survey
     }
 

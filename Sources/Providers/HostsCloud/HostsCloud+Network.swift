@@ -122,7 +122,10 @@ extension HostsCloud {
 
     private func send(_ table: PeerTable, to member: HostInventory.Member, in cluster: ClusterIdentity) async throws {
         let token = cluster.token(of: member.design.name)
-        amendSurvey(of: member.host) { survey in (survey.peersDigest, survey.installation) = (nil, nil) }
+        amendSurvey(of: member.host) { survey in
+            survey.peersDigest = nil
+            survey.installation = nil
+        }
         let timeout: Duration = inventory.networkTools(for: member.design.role).isEmpty ? .seconds(60) : Self.claimTimeout
         try await run(table.script(for: member), on: member.host, token: token, doing: "installing the table of peers", timeout: timeout)
         amendSurvey(of: member.host) { $0.peersDigest = table.digest(for: member) }

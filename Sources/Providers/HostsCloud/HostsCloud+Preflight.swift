@@ -151,8 +151,10 @@ extension HostsCloud: HostChecking {
             let tools = inventory.toolsCheck(RequiredTools.check(for: line.role, version: version, sharesAPIAddress: false), for: line.role)
             let facts = try await inspect(line.host, survey, tools: tools)
             let rules = HostRules(host: line.host, role: line.role, inventory: inventory, facts: facts, architecture: architecture)
-            (line.inspection, line.address) = (facts, rules.clusterAddress)
-            (line.report.system, line.report.findings) = (facts.lines.first("system"), rules.findings)
+            line.inspection = facts
+            line.address = rules.clusterAddress
+            line.report.system = facts.lines.first("system")
+            line.report.findings = rules.findings
         } catch let error as SlipwayError {
             var finding = HostReport.Finding(error)
             // The run checks the host before it claims it.

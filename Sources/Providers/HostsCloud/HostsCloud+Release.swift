@@ -56,7 +56,10 @@ extension HostsCloud: ExistingHostService {
     }
 
     func trackMark(of release: HostRelease, on host: HostSpec) {
-        amendSurvey(of: host) { ($0.mark, $0.cleanerChecksum) = (release.token, PeerTable.checksum(of: release.script)) }
+        amendSurvey(of: host) {
+            $0.mark = release.token
+            $0.cleanerChecksum = PeerTable.checksum(of: release.script)
+        }
     }
 
     /// Cleans a host that was removed while it didn't respond.
@@ -98,7 +101,11 @@ extension HostsCloud: ExistingHostService {
             say("\(host.address) keeps some of what \(release.machine) has put on it: \(error.cause)")
         }
         amendSurvey(of: host) { survey in
-            (survey.claimFile, survey.mark, survey.tags, survey.peersDigest, survey.isStopped) = (nil, nil, nil, nil, false)
+            survey.claimFile = nil
+            survey.mark = nil
+            survey.tags = nil
+            survey.peersDigest = nil
+            survey.isStopped = false
         }
     }
 

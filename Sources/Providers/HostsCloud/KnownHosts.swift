@@ -58,18 +58,22 @@ extension KnownHosts.Entry {
 
     /// Only `*` and `?` are special. fnmatch(3) would also interpret the brackets of `[host]:port`.
     private static func matches(_ name: [UInt8], _ pattern: [UInt8]) -> Bool {
-        let (star, any) = (UInt8(ascii: "*"), UInt8(ascii: "?"))
-        var (inName, inPattern) = (0, 0)
+        let star = UInt8(ascii: "*")
+        let any = UInt8(ascii: "?")
+        var inName = 0
+        var inPattern = 0
         var lastStar: (inName: Int, inPattern: Int)?
         while inName < name.count {
             if inPattern < pattern.count, pattern[inPattern] == star {
                 inPattern += 1
                 lastStar = (inName, inPattern)
             } else if inPattern < pattern.count, pattern[inPattern] == any || pattern[inPattern] == name[inName] {
-                (inName, inPattern) = (inName + 1, inPattern + 1)
+                inName = inName + 1
+                inPattern = inPattern + 1
             } else if let retry = lastStar {
                 // Let the last star cover one more character.
-                (inName, inPattern) = (retry.inName + 1, retry.inPattern)
+                inName = retry.inName + 1
+                inPattern = retry.inPattern
                 lastStar = (inName, inPattern)
             } else {
                 return false

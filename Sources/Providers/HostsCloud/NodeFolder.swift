@@ -42,13 +42,16 @@ struct NodeFolder {
     /// Returns the problems, each once for its mount point.
     /// - Parameter rows: the words of the inspection's lines for folders.
     static func findings(of folders: [NodeFolder], rows: [[String]]) -> [Finding] {
-        var (all, unchecked, tooSmall): ([Finding], [String], Set<String>) = ([], [], [])
+        var all: [Finding] = []
+        var unchecked: [String] = []
+        var tooSmall: Set<String> = []
         for folder in folders {
             guard let row = rows.first(where: { $0.first == folder.path }), row.count == 5, let bytes = Int(row[1]) else {
                 unchecked.append(folder.path)
                 continue
             }
-            let (free, mount) = (bytes >> 20, TerminalText.clean(row[4]))
+            let free = bytes >> 20
+            let mount = TerminalText.clean(row[4])
             if free < folder.freeMiB, tooSmall.insert(mount).inserted {
                 all.append(
                     Finding(

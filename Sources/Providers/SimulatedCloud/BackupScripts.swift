@@ -78,8 +78,12 @@ extension Simulator.Network {
                 nodes: nodes, pods: pods, objects: objects, applied: appliedObjects, podTimes: podTimes, podRuntime: storedPodRuntime)
         }
         set {
-            (nodes, pods, objects, appliedObjects) = (newValue.nodes, newValue.pods, newValue.objects, newValue.applied)
-            (podTimes, storedPodRuntime) = (newValue.podTimes, newValue.podRuntime)
+            nodes = newValue.nodes
+            pods = newValue.pods
+            objects = newValue.objects
+            appliedObjects = newValue.applied
+            podTimes = newValue.podTimes
+            storedPodRuntime = newValue.podRuntime
         }
     }
 }

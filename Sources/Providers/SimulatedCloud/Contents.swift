@@ -249,7 +249,10 @@ extension Simulator.Machine {
     mutating func activate(_ service: NodeService, _ moment: Moment) {
         if services[service] != "active" {
             if service == .etcd { hasFoundQuorum = nil }
-            if service == .kubelet { (kubeletRelease, maxPods) = (binariesVersion, configuredMaxPods) }
+            if service == .kubelet {
+                kubeletRelease = binariesVersion
+                maxPods = configuredMaxPods
+            }
             healthyAt[service] = moment.end(
                 of: .start(of: service), "\(service.rawValue) on \(record.name)", from: bootedAt.map { max($0, moment.now) })
             if service == .kubelet { joinedAt = moment.end(of: .join, record.name, from: healthyAt[service]) }

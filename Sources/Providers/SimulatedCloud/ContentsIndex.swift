@@ -51,7 +51,8 @@ extension Simulator.Contents {
 extension Simulator.Network {
     /// Returns a node's index or insertion point in `nodes`, which is sorted by name as in the API.
     func position(of name: String) -> Int {
-        var (low, high) = (0, nodes.count)
+        var low = 0
+        var high = nodes.count
         while low < high {
             let middle = (low + high) / 2
             if nodes[middle].name < name { low = middle + 1 } else { high = middle }

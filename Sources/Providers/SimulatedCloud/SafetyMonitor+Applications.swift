@@ -4,8 +4,10 @@ extension SafetyMonitor {
     /// One change that a running plan made to its cluster.
     struct Effect {
         let plan: Plan
-        let before, after: Simulator.Contents
-        let old, new: Simulator.Network
+        let before: Simulator.Contents
+        let after: Simulator.Contents
+        let old: Simulator.Network
+        let new: Simulator.Network
         let moment: Moment
     }
 }

@@ -64,7 +64,10 @@ public final class SafetyMonitor: Sendable {
     }
 
     private static func checkReplacements(_ effect: Effect, in state: inout State) {
-        let (before, after, old, new) = (effect.before, effect.after, effect.old, effect.new)
+        let before = effect.before
+        let after = effect.after
+        let old = effect.old
+        let new = effect.new
         for (node, uids) in state.replacements {
             guard let pod = new.pods.first(where: { uids.contains($0.uid) && !$0.isEnding && !$0.isFinished }) else { continue }
             if before.machines[node] != nil, after.machines[node] == nil, mustWaitForPods(for: node, effect.plan, after) {
@@ -103,7 +106,8 @@ public final class SafetyMonitor: Sendable {
     }
 
     private static func recordEvictions(_ effect: Effect, in state: inout State) {
-        let (old, new) = (effect.old, effect.new)
+        let old = effect.old
+        let new = effect.new
         if !state.replacements.isEmpty {
             let ready = Set((old.pods + new.pods).filter(\.isReady).map(\.uid))
             state.replacements = state.replacements.mapValues { $0.subtracting(ready) }.filter { !$0.value.isEmpty }

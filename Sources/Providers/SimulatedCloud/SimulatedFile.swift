@@ -15,7 +15,8 @@ public struct SimulatedFile: Codable, Sendable, Equatable {
         if keepsText || bytes.count <= 64 {
             text = String(decoding: bytes, as: UTF8.self)
         } else if bytes.count < 1 << 16 {
-            let (begin, end) = ("-----BEGIN CERTIFICATE-----", "-----END CERTIFICATE-----\n")
+            let begin = "-----BEGIN CERTIFICATE-----"
+            let end = "-----END CERTIFICATE-----\n"
             let pieces = String(decoding: bytes, as: UTF8.self).pieces(between: end)
             if pieces.count > 1, let body = pieces[0].text(after: begin) { text = begin + body + end }
         }

@@ -104,7 +104,8 @@ private struct SimulatedAPI: ClusterAccess {
             guard let uid = uid(contents) else { throw unreachable() }
             contents.run(uid, simulator.moment)
             guard let network = contents.networks[uid] else { throw unreachable() }
-            let (id, log) = ("\(contents.index.id)/", contents.index.nodeLog[uid] ?? [])
+            let id = "\(contents.index.id)/"
+            let log = contents.index.nodeLog[uid] ?? []
             guard let version else { return NodeChanges(version: "\(id)\(log.count)", changed: network.nodes) }
             guard version.hasPrefix(id), let seen = Int(version.dropFirst(id.count)) else { return nil }
             let names = Set(log.dropFirst(seen)).sorted()
@@ -217,7 +218,8 @@ private struct SimulatedAPI: ClusterAccess {
     func forecast(applying object: JSONValue) async throws -> ApplyForecast {
         let title = Self.title(object)
         return try await reading("forecast of \(title)") { network in
-            let (key, object) = (network.key(of: object), network.scoped(object))
+            let key = network.key(of: object)
+            let object = network.scoped(object)
             guard let there = network.objects[key], there != object else { return ApplyForecast() }
             let applied = network.appliedObjects?[key]?.members ?? [:]
             let changed = there.members.filter { $0.value != applied[$0.key] && $0.value != object[$0.key] }.keys.sorted()

@@ -28,7 +28,8 @@ extension Simulator: CloudWithDefaults, LoadBalancerService, FloatingAddressServ
 
     /// For calls that are made once per machine. Copying the routes each time would be quadratic.
     private func observeWithoutRoutes(_ cluster: ClusterIdentity, machine: String? = nil) async throws -> CloudObservation {
-        let (lag, names) = (conditions.lag, Set([machine].compactMap(\.self)))
+        let lag = conditions.lag
+        let names = Set([machine].compactMap(\.self))
         return try await read(.observe, cluster.name) {
             $0.observation(of: cluster, only: names, includesRoutes: false, now: run.now(), lag: lag)
         }

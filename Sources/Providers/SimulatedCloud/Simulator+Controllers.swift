@@ -94,7 +94,8 @@ extension Simulator.Network {
         let workload = workloads.values.first { $0.application.path == path }
         let pod = workload?.template ?? pods.first { $0.application?.path == path || $0.replicaSet?.path == path }
         guard let pod, let application = pod.application else { return nil }
-        let (wanted, ready) = (wantedPods(of: application), JSONValue.int(pods(of: application).count(where: \.isServing)))
+        let wanted = wantedPods(of: application)
+        let ready = JSONValue.int(pods(of: application).count(where: \.isServing))
         guard workload != nil || wanted > 0 else { return nil }
         var spec: [String: JSONValue] = ["selector": ["matchLabels": .object(pod.selector.mapValues { .string($0) })]]
         var status: JSONValue = ["desiredNumberScheduled": .int(wanted), "numberReady": ready, "numberAvailable": ready]

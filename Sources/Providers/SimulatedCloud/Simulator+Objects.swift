@@ -18,7 +18,8 @@ extension Simulator.Network {
 
     /// Returns the object as the API stores it. The namespace defaults to `default` and is dropped for cluster-scoped kinds.
     func scoped(_ object: JSONValue) -> JSONValue {
-        var (members, metadata) = (object.members, object["metadata"]?.members ?? [:])
+        var members = object.members
+        var metadata = object["metadata"]?.members ?? [:]
         metadata["namespace"] = namespace(of: object).map { .string($0) }
         members["metadata"] = .object(metadata)
         return .object(members)

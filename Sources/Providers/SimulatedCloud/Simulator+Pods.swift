@@ -66,7 +66,9 @@ extension Simulator.Network {
 
     /// Starts, stops and deletes the pods that are due. Pods on a node with a dead kubelet make no progress.
     mutating func runKubelets(_ moment: Moment, on host: (String) -> PodHost, rebooted: Set<String> = []) {
-        var (evicted, gone, rejected): ([PodObservation], [PodObservation], [PodObservation]) = ([], [], [])
+        var evicted: [PodObservation] = []
+        var gone: [PodObservation] = []
+        var rejected: [PodObservation] = []
         var counts: [String: Int] = [:]
         writeToVolumes()
         for (index, pod) in pods.enumerated() {
@@ -135,7 +137,8 @@ extension Simulator.Network {
 
     mutating func setRunning(_ index: Int) {
         let uid = pods[index].uid
-        (pods[index].phase, pods[index].waiting) = ("Running", nil)
+        pods[index].phase = "Running"
+        pods[index].waiting = nil
         pods[index].isReady = !podRuntime.neverReady.contains(uid)
         podTimes?[uid] = nil
     }
@@ -143,7 +146,8 @@ extension Simulator.Network {
     /// A ReplicaSet leaves a failed pod for inspection. The other controllers delete it to make room for its replacement.
     private mutating func fail(_ pod: PodObservation, _ moment: Moment) {
         guard let index = pods.firstIndex(where: { $0.uid == pod.uid }) else { return }
-        (pods[index].phase, pods[index].isReady) = ("Failed", false)
+        pods[index].phase = "Failed"
+        pods[index].isReady = false
         podTimes?[pod.uid] = nil
         if pod.controller?.kind == "ReplicaSet" { create(like: pod, at: moment.now) }
         if ["StatefulSet", "DaemonSet"].contains(pod.controller?.kind) { remove(pod, moment) }
@@ -163,7 +167,8 @@ extension Simulator.Network {
     mutating func beginTermination(of pod: PodObservation, _ moment: Moment) {
         guard let index = pods.firstIndex(where: { $0.uid == pod.uid }), !pods[index].isEnding else { return }
         let pod = pods[index]
-        (pods[index].isEnding, pods[index].isReady) = (true, false)
+        pods[index].isEnding = true
+        pods[index].isReady = false
         setTime(of: pod, in: pod.phase == "Running" ? behavior(of: pod).stopSeconds : Self.defaults.stopSeconds, moment)
         if pod.controller?.kind == "ReplicaSet", !pod.isFinished { create(like: pod, at: moment.now) }
     }

@@ -97,7 +97,8 @@ extension Simulator.Network {
 
     /// Returns a deep check's test pod or Service with the fields that Kubernetes would add.
     func started(_ object: JSONValue) -> JSONValue {
-        var (members, spec) = (object.members, object["spec"]?.members ?? [:])
+        var members = object.members
+        var spec = object["spec"]?.members ?? [:]
         if members["kind"] == "Service" { spec["clusterIP"] = spec["clusterIP"] ?? .string("\(Self.testServiceAddress)") }
         let selector = spec["nodeSelector"]?.members ?? [:]
         let terms = spec["affinity"]?["nodeAffinity"]?["requiredDuringSchedulingIgnoredDuringExecution"]?["nodeSelectorTerms"]

@@ -18,8 +18,12 @@ extension Simulator.Network {
     }
 
     private func bestNode(for pod: PodObservation, _ host: (String) -> PodHost) -> String? {
-        let (placement, spreading, target) = (pod.placement, workload(of: pod)?.spreading, pod.details?.targetNode)
-        var (counts, siblings, siblingsInPool): ([String: Int], [String: Int], [String?: Int]) = ([:], [:], [:])
+        let placement = pod.placement
+        let spreading = workload(of: pod)?.spreading
+        let target = pod.details?.targetNode
+        var counts: [String: Int] = [:]
+        var siblings: [String: Int] = [:]
+        var siblingsInPool: [String?: Int] = [:]
         for other in pods where !other.isFinished {
             guard let name = other.node else { continue }
             counts[name, default: 0] += 1
@@ -31,7 +35,8 @@ extension Simulator.Network {
         var best: (rank: (Int, Int, Int, Int), name: String)?
         // A DaemonSet's pod has only one candidate, and tolerates its cordon.
         for node in target.map({ [self.node($0)].compactMap(\.self) }) ?? nodes where target != nil || !node.unschedulable {
-            let (count, beside) = (counts[node.name] ?? 0, siblings[node.name] ?? 0)
+            let count = counts[node.name] ?? 0
+            let beside = siblings[node.name] ?? 0
             let isAvoided = node.taints.contains { $0.effect == .preferNoSchedule }
             let rank = (isAvoided ? 1 : 0, siblingsInPool[node.labels[DesiredNodes.poolLabel]] ?? 0, beside, count)
             if let best, best.rank <= rank { continue }

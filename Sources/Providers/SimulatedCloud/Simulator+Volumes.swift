@@ -62,7 +62,8 @@ extension Simulator.Network {
         let added = claimedFolders.sorted { $0.key < $1.key }.map { claim, folder in
             var volume = BoundVolume(
                 namespace: "default", claim: claim, nodes: node(folder.node) == nil ? [] : [folder.node], isOfMachine: true)
-            (volume.followsHost, volume.folder) = (true, folder)
+            volume.followsHost = true
+            volume.folder = folder
             return volume
         }
         return (boundVolumes ?? []) + added

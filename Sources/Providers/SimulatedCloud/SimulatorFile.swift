@@ -28,7 +28,10 @@ public final class SimulatorFile: Sendable {
     private let isShared: Bool
 
     /// - Parameter isShared: false to read the file once and write it only at the end, which a cluster of many machines needs.
-    public init(path: String, isShared: Bool = true) { (self.path, self.isShared) = (path, isShared) }
+    public init(path: String, isShared: Bool = true) {
+        self.path = path
+        self.isShared = isShared
+    }
 
     func close(with contents: Simulator.Contents) throws { if !isShared { try save(contents) } }
 

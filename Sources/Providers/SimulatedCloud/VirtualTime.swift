@@ -135,7 +135,8 @@ public final class VirtualTime: TaskExecutor {
             }
             guard
                 let first = state.sleepers.indices.min(by: { left, right in
-                    let (left, right) = (state.sleepers[left], state.sleepers[right])
+                    let left = state.sleepers[left]
+                    let right = state.sleepers[right]
                     return (left.deadline, left.number) < (right.deadline, right.number)
                 })
             else {

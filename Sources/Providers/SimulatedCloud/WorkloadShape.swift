@@ -25,13 +25,17 @@ public enum WorkloadShape: String, Sendable, CaseIterable {
         workload.spreading = .preferred
         switch self {
         case .spread, .cordoned: break
-        case .halfReady: (workload.replicas, workload.neverReady) = (4, 2)
+        case .halfReady:
+            workload.replicas = 4
+            workload.neverReady = 2
         case .lastPod: workload.neverReady = 1
         case .cannotStart: workload.canStart = false
         case .slowToStop: workload.stopSeconds = 45
         case .stateful: workload.kind = .statefulSet
         case .controlPlane: workload.startSeconds = 60
-        case .slowDaemonSet: (workload.kind, workload.startSeconds) = (.daemonSet, 70)
+        case .slowDaemonSet:
+            workload.kind = .daemonSet
+            workload.startSeconds = 70
         }
         return workload
     }

@@ -13,7 +13,9 @@ struct ChartFolder {
     func files() throws -> [String: [UInt8]] {
         let root = try resolve(".")
         var files: [String: [UInt8]] = [:]
-        var (folders, seen, size) = ([""], Set([root]), 0)
+        var folders = [""]
+        var seen = Set([root])
+        var size = 0
         while let below = folders.popLast() {
             guard let names = try? FileManager.default.contentsOfDirectory(atPath: "\(root)/\(below)") else {
                 throw refusal("its folder \(TerminalText.quoted(below)) cannot be read")

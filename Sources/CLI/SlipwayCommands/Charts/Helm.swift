@@ -47,7 +47,8 @@ struct Helm: Sendable {
     /// Returns the archive of a chart in a repository or registry.
     /// - Throws: `.unreachable` if the pull fails, or `.invalidSpec` if the source lacks the chart.
     func pull(_ settings: ManifestSpec.Settings) async throws -> [UInt8] {
-        let (chart, destination) = (settings.chart ?? "", "\(home)/pulled")
+        let chart = settings.chart ?? ""
+        let destination = "\(home)/pulled"
         try FileManager.default.createDirectory(atPath: destination, withIntermediateDirectories: false)
         var arguments = ["pull", chart, "--version", settings.version ?? "", "--destination", destination]
         if let repository = settings.repository { arguments += ["--repo", repository] }

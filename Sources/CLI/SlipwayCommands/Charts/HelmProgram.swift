@@ -54,7 +54,9 @@ package actor HelmProgram: HelmAccess {
         defer { helm.removeFiles() }
         var arguments = command.arguments
         // With pipes, Helm would die at its first message after Slipway's death, before it has recorded its revision as failed.
-        let (input, output, errors) = (try TemporaryFile(), try TemporaryFile(), try TemporaryFile())
+        let input = try TemporaryFile()
+        let output = try TemporaryFile()
+        let errors = try TemporaryFile()
         try input.append(try Self.kubeconfig(for: server ?? endpoint) + [UInt8(ascii: "\n")])
         if let (files, values) = command.chart {
             arguments += [try helm.write(files.mapValues { [UInt8]($0) }), "--values", "-"]
@@ -87,7 +89,8 @@ package actor HelmProgram: HelmAccess {
             "server": .string(endpoint.url), "certificate-authority-data": encoded(endpoint.authority.utf8),
         ]
         if let address = endpoint.connectsTo, let url = URL(string: endpoint.url), let host = url.host() {
-            (cluster["server"], cluster["tls-server-name"]) = (.string("https://\(address):\(url.port ?? 443)"), .string(host))
+            cluster["server"] = .string("https://\(address):\(url.port ?? 443)")
+            cluster["tls-server-name"] = .string(host)
         }
         let user: JSONValue = [
             "client-certificate-data": encoded(endpoint.certificate.utf8), "client-key-data": encoded(endpoint.key.reveal()),

@@ -27,7 +27,8 @@ enum KopsSynonyms {
             if words[0] == "status", words[1] == "cluster", words.count > 2 { words.remove(at: 1) }
         }
         let path = CommandPath(ImpliedSubcommand.inserted(in: words))
-        var (rest, names) = ([String](), [String]())
+        var rest = [String]()
+        var names = [String]()
         var remaining = path.rest[...]
         while let word = remaining.popFirst() {
             let (option, value) = split(word)

@@ -83,7 +83,8 @@ struct LiveView: Sendable {
         }
         for group in groups.indices {
             groups[group].branches.sort { left, right in
-                let (left, right) = (left.machine ?? "", right.machine ?? "")
+                let left = left.machine ?? ""
+                let right = right.machine ?? ""
                 return (left.count, left) < (right.count, right)
             }
             for (branch, machine) in groups[group].branches.enumerated() {

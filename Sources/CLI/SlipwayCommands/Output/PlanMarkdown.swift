@@ -67,7 +67,8 @@ struct PlanMarkdown {
         }
         var shown = lines
         if fitting(lines, in: available) < lines.count {
-            let (head, tail) = (fitting(lines, in: available / 2), fitting(lines.reversed(), in: available / 2))
+            let head = fitting(lines, in: available / 2)
+            let tail = fitting(lines.reversed(), in: available / 2)
             shown.replaceSubrange(
                 head..<lines.count - tail, with: ["[\(counted(lines.count - head - tail, "line")) left out: see -o json]"])
         }

@@ -39,7 +39,8 @@ struct ReportCommand: AsyncParsableCommand {
     }
 
     func run() async throws {
-        let (console, commandEnvironment) = (Console.current, CommandEnvironment.current)
+        let console = Console.current
+        let commandEnvironment = CommandEnvironment.current
         let folder = ReportArchive.name(cluster: name, time: commandEnvironment.run.now())
         let file = ReportFile(path: out ?? "\(folder).tar.gz")
         try file.checkAvailable()

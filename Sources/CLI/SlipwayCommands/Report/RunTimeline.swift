@@ -36,7 +36,10 @@ struct RunTimeline {
         var offset = 0.0
         for event in events {
             // One log can hold several plans, each with its own clock.
-            if event.kind == .runStarted { (offset, isFinished) = (duration, false) }
+            if event.kind == .runStarted {
+                offset = duration
+                isFinished = false
+            }
             if event.kind == .runFinished { isFinished = true }
             let time = offset + max(0, event.elapsed)
             duration = max(duration, time)

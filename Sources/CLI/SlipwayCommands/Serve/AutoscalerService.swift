@@ -60,7 +60,8 @@ struct AutoscalerService: Sendable {
         case .deleting: status = [.int(1, 3)]
         case .failed(let failure):
             // Error class 1 is "out of resources", and 99 is "other".
-            let (code, errorClass): (String, Int) = failure.lacksCapacity ? ("no-capacity", 1) : ("failed", 99)
+            let errorClass: Int = failure.lacksCapacity ? 1 : 99
+            let code: String = failure.lacksCapacity ? "no-capacity" : "failed"
             status = [.int(1, 2), .message(2, [.text(1, code), .text(2, failure.cause), .int(3, errorClass)])]
         }
         return .message(1, [.text(1, instance.id), .message(2, status)])

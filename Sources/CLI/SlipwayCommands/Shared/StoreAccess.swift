@@ -53,7 +53,8 @@ struct StoreAccess: ParsableArguments {
 
     /// Returns arguments that select the same store and key regardless of working directory and environment. They contain no secrets.
     func portableArguments() throws -> [String] {
-        let (places, commandEnvironment) = (UserPaths.current, CommandEnvironment.current)
+        let places = UserPaths.current
+        let commandEnvironment = CommandEnvironment.current
         var options = ["--state", try places.store(state).url, "--key-file", try places.key(keyFile).path]
         if let path = passphraseFile ?? commandEnvironment.variable("SLIPWAY_PASSPHRASE_FILE"), path != "-" {
             options += ["--passphrase-file", UserFile.absolute(path)]

@@ -42,7 +42,8 @@ struct ManifestFiles: Sendable {
                     try await ManifestChart(name: path, folder: whole, boundary: boundary, environment: environment).render(for: release)
                 }
             var text = try text(bytes, of: path)
-            (text.isChart, text.isOutside) = (!isKustomization, isOutside)
+            text.isChart = !isKustomization
+            text.isOutside = isOutside
             return [text]
         }
         let title = path.hasSuffix("/") ? String(path.dropLast()) : path

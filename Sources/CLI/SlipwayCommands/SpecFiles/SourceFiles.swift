@@ -60,8 +60,10 @@ struct SourceFiles: Sendable {
         // This check comes first, so that the error doesn't show whether such a file exists.
         guard !path.hasPrefix("/"), !path.hasPrefix("~/"), !climbsOut(path) else { throw outside }
         do {
-            let (base, file) = (try repository ?? Self.resolved(folder), try Self.resolved("\(folder)/\(path)"))
-            let (root, parts) = (Self.parts(base), Self.parts(file))
+            let base = try repository ?? Self.resolved(folder)
+            let file = try Self.resolved("\(folder)/\(path)")
+            let root = Self.parts(base)
+            let parts = Self.parts(file)
             guard parts.starts(with: root) else { throw outside }
             // A CI job's checkout keeps its access token there.
             guard !parts.dropFirst(root.count).contains(".git") else { throw Self.refusal(path, "files in .git can't be a source") }
@@ -82,7 +84,8 @@ struct SourceFiles: Sendable {
     /// Returns whether an absolute path leads to something that a spec may read.
     func contains(_ file: String) -> Bool {
         guard let base = repository ?? (try? Self.resolved(folder)), let file = try? Self.resolved(file) else { return false }
-        let (root, parts) = (Self.parts(base), Self.parts(file))
+        let root = Self.parts(base)
+        let parts = Self.parts(file)
         return parts.starts(with: root) && !parts.dropFirst(root.count).contains(".git")
     }
 
@@ -91,7 +94,8 @@ struct SourceFiles: Sendable {
     static func linkLeavingRepository(on path: String, environment: [String: String]) -> String? {
         var folder = ""
         for part in parts(path) {
-            let (parent, file) = (folder + "/", "\(folder)/\(part)")
+            let parent = folder + "/"
+            let file = "\(folder)/\(part)"
             folder = file
             guard (try? FileManager.default.destinationOfSymbolicLink(atPath: file)) != nil else { continue }
             let sources = SourceFiles(repositoryOf: parent, environment: environment)

@@ -73,7 +73,8 @@ enum SpecFile {
     }
 
     private static func checkLinks(on path: String) throws {
-        let (console, environment) = (Console.current, CommandEnvironment.current.environment)
+        let console = Console.current
+        let environment = CommandEnvironment.current.environment
         guard let link = SourceFiles.linkLeavingRepository(on: UserFile.absolute(path), environment: environment) else { return }
         let boundary = SpecBoundary(sources: SourceFiles(folder: link), isStrict: console.invocation.isStrict) { console.say($0) }
         let cause = "the link \(TerminalText.quoted(UserFile.shortened(link))) leads out of its repository"

@@ -40,7 +40,8 @@ struct CheckCommand: Sendable {
 
     func run(_ check: UserCheck, kubeconfig: String) async throws -> UserCheck.Result {
         // A pipe would keep Slipway waiting for any process that the command leaves in the background.
-        let (input, output) = (try TemporaryFile(), try TemporaryFile())
+        let input = try TemporaryFile()
+        let output = try TemporaryFile()
         try input.append(Array(kubeconfig.utf8))
         let status: TerminationStatus?
         do {

@@ -37,7 +37,8 @@ struct Doctor: AsyncParsableCommand {
     }
 
     func run() async throws {
-        let (environment, console) = (CommandEnvironment.current, Console.current)
+        let environment = CommandEnvironment.current
+        let console = Console.current
         let isSample = file.isEmpty
         let spec =
             if isSample { try StarterSpec(name: "sample", provider: cloud?.provider ?? .byDefault).sample() } else {

@@ -25,7 +25,8 @@ struct ThrowawayServer: Sendable {
     /// - Throws: `.no` if the snapshot doesn't start, or `.failed` if this computer can't run the servers.
     func objects(in snapshot: ValidateBackup.Snapshot) async throws -> ObjectInventory {
         var variables = try await programs(for: snapshot)
-        let (now, port) = (Date(), try Self.freePort())
+        let now = Date()
+        let port = try Self.freePort()
         let throwaway = try ClusterSecrets.generate(clusterName: "drill", now: now)
         let request = CertificateRequest(
             name: "apiserver", authority: .kubernetes, commonName: "drill", addresses: [IPv4Address(rawValue: INADDR_LOOPBACK)],

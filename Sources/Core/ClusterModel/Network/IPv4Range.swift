@@ -5,12 +5,14 @@ public struct IPv4Range: Hashable, Sendable, CustomStringConvertible {
 
     public init?(_ text: some StringProtocol) {
         if let range = IPv4CIDR(text) {
-            (first, last) = (range.base, range.last)
+            first = range.base
+            last = range.last
             return
         }
         let ends = text.split(separator: "-", omittingEmptySubsequences: false).map { IPv4Address($0) }
         guard ends.count == 2, let first = ends[0], let last = ends[1], first <= last else { return nil }
-        (self.first, self.last) = (first, last)
+        self.first = first
+        self.last = last
     }
 
     public var description: String { "\(first)-\(last)" }

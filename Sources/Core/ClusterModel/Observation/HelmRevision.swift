@@ -36,7 +36,10 @@ public struct HelmRevision: Codable, Sendable, Equatable {
         guard let namespace = metadata["namespace"]?.text, let name = all["name"], let number = all["version"].flatMap({ Int($0) }),
             let status = all["status"], metadata["name"]?.text == "sh.helm.release.v1.\(name).v\(number)"
         else { return nil }
-        (self.namespace, self.name, self.number, self.status) = (namespace, name, number, status)
+        self.namespace = namespace
+        self.name = name
+        self.number = number
+        self.status = status
         labels = all.filter { Label(rawValue: $0.key) != nil }
     }
 

@@ -17,6 +17,9 @@ public struct UserCheck: Sendable {
     public let timeout: Duration
 
     public init(cluster: String, machine: String, stage: Stage, timeout: Duration) {
-        (self.cluster, self.machine, self.stage, self.timeout) = (cluster, machine, stage, timeout)
+        self.cluster = cluster
+        self.machine = machine
+        self.stage = stage
+        self.timeout = timeout
     }
 }

@@ -28,7 +28,8 @@ extension ClusterSpec {
 
     /// Gives each secret file that has neither content nor a version the version that it has in `stored`.
     public mutating func keepSecretFiles(of stored: ClusterSpec) {
-        var (stored, versions) = (stored, [String: String]())
+        var stored = stored
+        var versions = [String: String]()
         stored.changeSecretFiles { place, file in versions[place] = file.secretVersion }
         changeSecretFiles { place, file in
             if file.secretContent == nil { file.secretVersion = file.secretVersion ?? versions[place] }

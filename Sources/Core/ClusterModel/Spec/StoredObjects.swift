@@ -72,7 +72,8 @@ public struct StoredObjects: Codable, Sendable, Equatable {
     public init(_ rendered: RenderedObjects, from inputs: Inputs) {
         formatVersion = rendered.chart == nil ? 1 : Self.currentFormatVersion
         self.inputs = inputs
-        (chart, gaps) = (rendered.chart, rendered.gaps)
+        chart = rendered.chart
+        gaps = rendered.gaps
         outline = rendered.outline
         schemas = rendered.schemas
         ignoredHooks = rendered.ignoredHooks

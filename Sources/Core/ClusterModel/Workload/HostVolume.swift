@@ -52,7 +52,9 @@ public struct HostVolume: Sendable, Equatable {
             let node = term["matchExpressions"]?.elements.first?["values"]?.elements.first?.text,
             spec["nodeAffinity"] == Self.affinity(to: node)
         else { return nil }
-        (self.name, self.uid, self.node) = (name, uid, node)
+        self.name = name
+        self.uid = uid
+        self.node = node
         let kept = metadata.members.filter { ["name", "labels", "annotations", "finalizers", "ownerReferences"].contains($0.key) }
         object = ["apiVersion": "v1", "kind": "PersistentVolume", "metadata": .object(kept), "spec": spec]
     }

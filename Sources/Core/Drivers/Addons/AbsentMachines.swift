@@ -19,7 +19,8 @@ package struct AbsentMachines: Sendable {
     init() {}
 
     package init(for plan: Plan, seen: Observation?) {
-        let (removed, started) = (plan.targets(of: .deleteMachine), plan.targets(of: .startMachine))
+        let removed = plan.targets(of: .deleteMachine)
+        let started = plan.targets(of: .startMachine)
         self.started = started
         removals = Dictionary(uniqueKeysWithValues: removed.map { ($0, Interrupt()) })
         guard let seen else { return }

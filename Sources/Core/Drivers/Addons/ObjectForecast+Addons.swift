@@ -11,9 +11,11 @@ extension ObjectForecast {
     package mutating func addLeftovers(of record: AddonRecord?, wanted: [JSONValue], ownership: AddonOwnership, renderings: Renderings)
         async throws
     {
-        let (name, references) = (ownership.name, Set(wanted.map(AddonRecord.Reference.init)))
+        let name = ownership.name
+        let references = Set(wanted.map(AddonRecord.Reference.init))
         let left = try await (ownership.keptObjects() + (record?.objects ?? [])).filter { !references.contains($0) }.uniqued { $0 }
-        var (custom, data) = ([String](), [String]())
+        var custom = [String]()
+        var data = [String]()
         for leftover in try await ownership.leftovers(of: left) {
             let title = leftover.reference.title
             switch leftover.fate {
@@ -60,7 +62,8 @@ extension ObjectForecast {
     private mutating func checkSecret(_ secret: JSONValue, of stored: StoredObjects, live: JSONValue, renderings: Renderings) async throws {
         let differing = (live["data"]?.members ?? [:]).filter { $0.value != "" && $0.value != secret["data"]?[$0.key] }.keys.sorted()
         guard !differing.isEmpty else { return }
-        let (title, earlier) = (secret.objectTitle, try await renderings())
+        let title = secret.objectTitle
+        let earlier = try await renderings()
         func wasGenerated(_ key: String) -> Bool {
             earlier.contains { $0.hasWritten(key, of: live) && $0.hasGeneratedData(in: title, key: key) }
         }
@@ -85,7 +88,8 @@ extension ObjectForecast {
     package mutating func findRejections(
         among objects: [JSONValue], ownership: AddonOwnership, changingKinds: [DefinedKind], isCertain: Bool = true
     ) async {
-        let (name, stored) = (ownership.name, ownership.entry?.objects)
+        let name = ownership.name
+        let stored = ownership.entry?.objects
         // The schemas of a stored entry's CRDs aren't loaded.
         let checked = objects.filter { !$0.isDefinition || stored == nil }
         let results = try? await checked.concurrentMap { await Self.dryRun($0, in: ownership.cluster.access) }

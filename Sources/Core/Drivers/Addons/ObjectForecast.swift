@@ -17,7 +17,10 @@ package struct ObjectForecast: Sendable {
     private let spec: ClusterSpec
     private let overrides: DrainOverrides
 
-    package init(spec: ClusterSpec, overrides: DrainOverrides) { (self.spec, self.overrides) = (spec, overrides) }
+    package init(spec: ClusterSpec, overrides: DrainOverrides) {
+        self.spec = spec
+        self.overrides = overrides
+    }
 
     func allows(_ consent: Plan.Consent, for title: String) -> Bool { overrides.allows(consent, for: title, in: spec) }
 
@@ -73,7 +76,9 @@ package struct ObjectForecast: Sendable {
     }
 
     package func add(to step: inout Step) {
-        (step.objects, step.deletes, step.losses) = (objects, deletes.isEmpty ? nil : deletes, losses.isEmpty ? nil : losses)
+        step.objects = objects
+        step.deletes = deletes.isEmpty ? nil : deletes
+        step.losses = losses.isEmpty ? nil : losses
         step.rejection = rejection?.at(step.address)
         step.warnings = warnings + losses.filter { !$0.isAllowed }.map { "\($0.title) \($0.explanation)" }
     }

@@ -12,7 +12,8 @@ struct ObjectWriter {
 
     init(_ access: any ClusterAccess, state: ClusterState, context: StepContext) {
         cluster = RetryingAccess(access: access, run: context.run)
-        (self.state, self.context) = (state, context)
+        self.state = state
+        self.context = context
     }
 
     /// Creates namespaces that this add-on uses but another one defines. The other add-on can't go first, since its pods may depend on this

@@ -19,7 +19,8 @@ public struct Rollout: Sendable {
     public let isDone: Bool
 
     public init(_ object: JSONValue) {
-        let (spec, status) = (object["spec"], object["status"])
+        let spec = object["spec"]
+        let status = object["status"]
         let kind = object["kind"]?.text ?? ""
         let isSet = kind == "DaemonSet"
         wanted = (isSet ? status?["desiredNumberScheduled"] : spec?["replicas"])?.number ?? 1
@@ -55,7 +56,9 @@ struct RolloutRecord: Equatable {
     mutating func track(_ rollout: Rollout) -> Bool {
         guard rollout.isSeen else { return false }
         let before = self
-        (updated, ready, old) = (max(updated, rollout.updated), max(ready, rollout.ready), min(old, rollout.old))
+        updated = max(updated, rollout.updated)
+        ready = max(ready, rollout.ready)
+        old = min(old, rollout.old)
         return self != before
     }
 }

@@ -50,7 +50,8 @@ package struct ApplicationStatus: Sendable {
         var labels: [String: String] = [:]
         if application.path != nil {
             guard let owner else { return nil }
-            let (spec, counts) = (owner["spec"], owner["status"])
+            let spec = owner["spec"]
+            let counts = owner["status"]
             status.needs.wanted = application.isDaemonSet ? counts?["desiredNumberScheduled"]?.number ?? 0 : Rollout(owner).wanted
             status.needs.minReadySeconds = spec?["minReadySeconds"]?.number ?? 0
             status.needs.isOrdered = spec?["podManagementPolicy"] == "OrderedReady"

@@ -66,7 +66,8 @@ struct ApplicationWait: Sendable {
                 if case .turn(let change, _) = obstacle {
                     try await RunContext.waiting { await change.wait() }
                     try Task.checkCancellation()
-                    (start, lastAnswer) = (context.run.now(), context.run.now())
+                    start = context.run.now()
+                    lastAnswer = context.run.now()
                     continue
                 }
                 lastAnswer = context.run.now()

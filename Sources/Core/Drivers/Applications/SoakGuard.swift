@@ -23,12 +23,15 @@ package final class SoakGuard: StepGuard {
     /// Returns nil if no drain has a soak time.
     package init?(_ times: SoakTimes?, cluster: ClusterDriver) {
         guard let times, !times.byMachine.isEmpty, let applications = cluster.applications else { return nil }
-        (self.cluster, self.applications, self.times) = (cluster, applications, times.byMachine)
+        self.cluster = cluster
+        self.applications = applications
+        self.times = times.byMachine
         state = Mutex(State(unproven: applications.harmed.movedEarlier))
     }
 
     package func perform(_ step: Step, in context: StepContext, by next: () async throws -> StepOutcome) async throws -> StepOutcome {
-        let (node, points) = (step.machineName, applications.returnPoints)
+        let node = step.machineName
+        let points = applications.returnPoints
         if step.podEffect == .announcesDrain, applications.workingNodes.contains(node) {
             if let failure = state.withLock({ $0.failure }) { throw failure }
             if try await awaitsEarlierMoves(node, context) { try await soak(node, context) }

@@ -15,7 +15,9 @@ package struct UserCheckGuard: StepGuard {
     /// Returns nil if the user has no check.
     package init?(_ runner: UserCheck.Runner?, before stage: UserCheck.Stage, in plan: Plan, seen: Observation?, cluster: ClusterDriver) {
         guard let runner, let seen else { return nil }
-        (self.runner, self.stage, self.cluster) = (runner, stage, cluster)
+        self.runner = runner
+        self.stage = stage
+        self.cluster = cluster
         machines = plan.targets(of: stage == .drain ? .drainNode : .deleteMachine).intersection(seen.machines(where: \.isWorking))
     }
 
@@ -30,7 +32,8 @@ package struct UserCheckGuard: StepGuard {
 
     private func check(_ machine: String, _ context: StepContext) async throws {
         let wait = try await cluster.wait(on: machine, context)
-        let (start, timeout) = (context.run.now(), Double(wait.drain.timeout.value))
+        let start = context.run.now()
+        let timeout = Double(wait.drain.timeout.value)
         if stage == .delete { try await cluster.keepFromAutoscaler(machine, until: start.addingTimeInterval(timeout), context) }
         let doing = "running --check before the machine is \(stage == .drain ? "drained" : "deleted")"
         let lines = ProgressOnChange(context.progress)

@@ -181,7 +181,8 @@ public struct CloudDriver: Driver {
     private func make(
         _ design: DesiredMachine, _ spec: ClusterSpec, cluster: ClusterIdentity, context: StepContext
     ) async throws -> MachineTemplate? {
-        let (name, wanted) = (design.name, spec.template(of: design.pool))
+        let name = design.name
+        let wanted = spec.template(of: design.pool)
         guard let intended = await context.state().machines[name]?.make, intended != wanted else { return wanted }
         return try await cloud.tags(cluster, machine: name).flatMap { MachineTemplate(tags: $0) } ?? wanted
     }

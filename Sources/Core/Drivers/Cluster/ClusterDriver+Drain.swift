@@ -139,7 +139,9 @@ extension ClusterDriver {
     /// Takes a drained node out of the load balancers, once those that depended on it have another healthy target.
     private func leaveLoadBalancers(_ dependents: [ServiceBalancer], _ wait: ApplicationWait) async throws {
         guard let service = cloud?.loadBalancerService else { return }
-        let (name, state, context) = (wait.node, wait.state, wait.context)
+        let name = wait.node
+        let state = wait.state
+        let context = wait.context
         let targets = TargetWait(service)
         try await targets.untilReplaced(name, in: dependents, by: await peers(of: name, state: state), state: state, context: context)
         try await update(name, cluster: wait.cluster, context: context) { [runID] in
@@ -150,7 +152,9 @@ extension ClusterDriver {
     }
 
     private func waitUntilPodsCanMove(from wait: ApplicationWait, _ options: DrainOptions) async throws {
-        let (name, state, context) = (wait.node, wait.state, wait.context)
+        let name = wait.node
+        let state = wait.state
+        let context = wait.context
         let lines = ProgressOnChange(context.progress)
         let timeout = min(Self.readyTimeout / .seconds(1), options.isForced == true ? Double(options.timeout.value) : .infinity)
         let deadline = context.run.now().addingTimeInterval(timeout)

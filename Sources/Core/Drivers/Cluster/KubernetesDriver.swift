@@ -7,7 +7,9 @@ package struct KubernetesDriver: Driver {
     private let releases: HelmDriver
 
     package init(nodes: ClusterDriver, addons: AddonDriver, releases: HelmDriver) {
-        (self.nodes, self.addons, self.releases) = (nodes, addons, releases)
+        self.nodes = nodes
+        self.addons = addons
+        self.releases = releases
     }
 
     package func perform(_ step: Step, in context: StepContext) async throws -> StepOutcome {

@@ -25,14 +25,18 @@ actor NodeWatch {
     /// - Parameter earlier: the `generation` at which the caller began to wait for its turn.
     func refresh(after earlier: Int, from cluster: any ClusterAccess, state: ClusterState, clock: RunContext) async throws {
         if generation > earlier, let refreshed, abs(clock.now().timeIntervalSince(refreshed)) < 1 { return }
-        (generation, refreshed) = (generation + 1, nil)
+        generation = generation + 1
+        refreshed = nil
         var changes = version == nil ? nil : try await cluster.nodeChanges(since: version)
         if changes == nil {
             changes = try await cluster.nodeChanges(since: nil)
-            (available, open, balanced) = ([:], [:], [])
+            available = [:]
+            open = [:]
+            balanced = []
             unschedulable = []
         }
-        (version, refreshed) = (changes?.version, clock.now())
+        version = changes?.version
+        refreshed = clock.now()
         for name in changes?.deleted ?? [] {
             forget(name)
             cordoned.remove(name)

@@ -25,7 +25,9 @@ struct HelmBase {
             release.cluster.run.secretFilter.add(values: content.config ?? .null)
             revisions.append(try await parser.objects(in: content.manifest ?? ""))
         }
-        (self.parser, hasSucceeded, objects) = (parser, settled != nil, revisions[revisions.count - 1])
+        self.parser = parser
+        hasSucceeded = settled != nil
+        objects = revisions[revisions.count - 1]
         if !recent.allSatisfy(\.hasSucceeded) { try await rebuild(from: release) }
     }
 
@@ -42,7 +44,8 @@ struct HelmBase {
             if live.addon != nil { takenOver.insert(identity) }
             documents.append(live.limited(to: all).withStringData)
         }
-        (objects, isRebuilt) = (try await parser.objects(in: Self.manifest(of: documents)), true)
+        objects = try await parser.objects(in: Self.manifest(of: documents))
+        isRebuilt = true
     }
 
     /// Prepares for the cases in which Helm would go wrong even after a success.

@@ -50,7 +50,10 @@ package struct HelmChange: Sendable {
         guard let entry = release.entry, let stored = entry.objects, let files = stored.chart?.files else {
             throw (release.entry ?? ManifestSpec(name: release.name)).missingObjects
         }
-        (self.release, self.stored, self.earlier, parser) = (release, stored, earlier, HelmObjects(of: release))
+        self.release = release
+        self.stored = stored
+        self.earlier = earlier
+        parser = HelmObjects(of: release)
         let values = ChartPlaceholders.resolving(stored.inputs.request.values, apiHost: release.state.network?.apiAddress ?? "")
         chart = (files, values)
         forecast = ObjectForecast(spec: release.state.desired.spec, overrides: overrides)
@@ -89,7 +92,8 @@ package struct HelmChange: Sendable {
             objects.differences(from: base.objects).isSubset(of: objects.differences(from: second))
         else { return }
         // An upgrade would only run hooks and replace random data.
-        (isInstalledAlready, forecast) = (true, forDefinitions)
+        isInstalledAlready = true
+        forecast = forDefinitions
     }
 
     private mutating func checkDefinitions(policy: ManifestSpec.DefinitionPolicy) async throws {
@@ -160,7 +164,9 @@ package struct HelmChange: Sendable {
         }
         let existing = zip(touched, lives).compactMap { object, live in ChartHook(object) == nil && previous(object) == nil ? live : nil }
         let handover = try await HelmHandover(of: existing, to: release, as: new, renderings: renderings)
-        (takesObjects, isMove, forecast.rejection) = (handover.takesObjects, handover.isMove && old == nil, handover.refusal)
+        takesObjects = handover.takesObjects
+        isMove = handover.isMove && old == nil
+        forecast.rejection = handover.refusal
         let missing = Set(zip(touched, lives).filter { $0.1 == nil }.map(\.0.objectTitle))
         var changes = new.changes(since: old ?? handover.rendering, isNew: false, isUpgrade: operation == .upgrade)
         for index in changes.indices where changes[index].change == .apply && missing.contains(changes[index].title) {

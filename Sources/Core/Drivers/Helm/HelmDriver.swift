@@ -10,7 +10,10 @@ package struct HelmDriver: Driver {
     private let overrides: DrainOverrides
 
     package init(api: APIConnection, stored: any StoredObjectSource, program: (any HelmAccess)?, overrides: DrainOverrides) {
-        (self.api, self.stored, self.program, self.overrides) = (api, stored, program, overrides)
+        self.api = api
+        self.stored = stored
+        self.program = program
+        self.overrides = overrides
     }
 
     package func perform(_ step: Step, in context: StepContext) async throws -> StepOutcome {
@@ -43,7 +46,8 @@ package struct HelmDriver: Driver {
         -> StepOutcome
     {
         let state = release.state
-        let (newest, apiHost) = (try await release.history().last, state.network?.apiAddress)
+        let newest = try await release.history().last
+        let apiHost = state.network?.apiAddress
         guard let entry = release.entry, HelmStatus(of: entry, newest: newest, apiHost: apiHost) != .installed else { return .unchanged }
         try await takeOver(newest, of: release, planned: planned, context: context)
         // A pending revision can't be compared, but the plan that began it has shown the same change.

@@ -20,7 +20,8 @@ struct HelmHandover {
         var foreign: [String] = []
         var former: String?
         for object in existing {
-            let (reference, annotations) = (AddonRecord.Reference(object), object["metadata"]?["annotations"])
+            let reference = AddonRecord.Reference(object)
+            let annotations = object["metadata"]?["annotations"]
             let isFormer = object.addon.map(spec.refuses(addon:)) == true
             if object.helmRelease != release.id {
                 guard object.helmRelease == nil, isFormer || object.addon == nil && annotations?[AddonOwnership.createdForAnnotation] != nil
@@ -54,7 +55,8 @@ struct HelmHandover {
 
     /// Helm has no earlier revision to compare with, and so neither runs the hooks of an upgrade nor removes a field.
     private static func problem(moving old: StoredObjects, to entry: ManifestSpec, as new: StoredObjects) -> String? {
-        let (before, after) = (old.inputs.settings, entry.settings)
+        let before = old.inputs.settings
+        let after = entry.settings
         if before.chart != nil {
             guard (before.namespace ?? "default", old.inputs.request.release) == (entry.chartNamespace, entry.releaseName) else {
                 return "the release's name or namespace changes too"

@@ -32,7 +32,8 @@ extension StoredObjects {
 
     /// Returns the fields in which the objects that aren't hooks differ, each with its object's title.
     func differences(from other: StoredObjects) -> Set<String> {
-        let (own, others) = (lastingObjects, other.lastingObjects)
+        let own = lastingObjects
+        let others = other.lastingObjects
         let fields = Set(own.keys).union(others.keys).flatMap { key in
             (own[key] ?? [:]).changedPaths(since: others[key] ?? [:]).map { "\(key.title) \($0)" }
         }

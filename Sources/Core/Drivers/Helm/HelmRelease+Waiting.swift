@@ -47,7 +47,8 @@ extension HelmRelease {
                 guard error.code == .unreachable, context.run.now().timeIntervalSince(lastResponse) > Double(timeout.value) else {
                     continue
                 }
-                (error.doing, error.retry) = ("running \(doing)", .permanent)
+                error.doing = "running \(doing)"
+                error.retry = .permanent
                 throw error
             }
         }

@@ -34,7 +34,9 @@ package struct HelmRelease: Sendable {
     package init(_ id: String, state: ClusterState, api: APIConnection, program: (any HelmAccess)?, run: RunContext) async throws {
         namespace = String(id.prefix { $0 != "/" })
         name = String(id.dropFirst(namespace.count + 1))
-        (self.state, self.api, self.program) = (state, api, program)
+        self.state = state
+        self.api = api
+        self.program = program
         cluster = RetryingAccess(access: try await api.access(state), run: run)
     }
 

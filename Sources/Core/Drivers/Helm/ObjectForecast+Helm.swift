@@ -36,9 +36,12 @@ extension ObjectForecast {
     /// - Parameter keepsVolumes: whether the release stays with data that a deleted password may protect.
     mutating func addDeletions(of objects: [JSONValue], from release: HelmRelease, isUninstall: Bool, keepsVolumes: Bool) async throws {
         let lives = try await objects.concurrentMap { try await release.cluster.get($0) }
-        var (kept, owners, otherManagers) = ([String](), Set<JSONValue>(), false)
+        var kept = [String]()
+        var owners = Set<JSONValue>()
+        var otherManagers = false
         for case (let object, let live?) in zip(objects, lives) {
-            let (reference, title) = (AddonRecord.Reference(live), live.objectTitle)
+            let reference = AddonRecord.Reference(live)
+            let title = live.objectTitle
             // An upgrade reads the annotation from the cluster, and an uninstall from the revision.
             guard (isUninstall ? object : live)["metadata"]?["annotations"]?["helm.sh/resource-policy"] != "keep" else {
                 kept.append(title)

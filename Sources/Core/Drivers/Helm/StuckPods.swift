@@ -9,10 +9,14 @@ actor StuckPods {
     /// Each pod is deleted only once.
     private(set) var deleted: Set<String> = []
 
-    init(of release: HelmRelease, context: StepContext) { (self.release, self.context) = (release, context) }
+    init(of release: HelmRelease, context: StepContext) {
+        self.release = release
+        self.context = context
+    }
 
     func delete() async throws {
-        let (cluster, path) = (release.cluster, "/apis/apps/v1/namespaces/\(release.namespace)/statefulsets")
+        let cluster = release.cluster
+        let path = "/apis/apps/v1/namespaces/\(release.namespace)/statefulsets"
         for listed in try await cluster.get(path: path)?["items"]?.elements ?? [] where listed.helmRelease == release.id {
             let strategy = listed["spec"]?["updateStrategy"]
             guard strategy?["type"] == "RollingUpdate", strategy?["rollingUpdate"]?["partition"]?.number ?? 0 == 0 else { continue }

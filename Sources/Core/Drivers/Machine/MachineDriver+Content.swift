@@ -84,7 +84,9 @@ extension MachineDriver {
     func deliver(_ content: NodeContent, of input: NodeContentInput, change: SettingsChange?, _ delivery: Delivery, context: StepContext)
         async throws
     {
-        let (machine, state, facts) = (delivery.machine, delivery.state, delivery.facts)
+        let machine = delivery.machine
+        let state = delivery.state
+        let facts = delivery.facts
         let secrets = try delivery.secrets.including(input.settings.files)
         let kept = try await keptCertificates(content, facts: facts, secrets: secrets, on: machine, state: state, context: context)
         let keptNames = Set(kept.map(\.name))
@@ -138,7 +140,10 @@ extension MachineDriver {
         }
         if !facts.damaged(.addonImage).isEmpty { try await images.restoreAddonImages(on: machine, state: state, warn: context.warn) }
         // Nothing is running on a new machine, and querying systemd for each unit would delay its start by seconds.
-        if facts.specDigest == nil, facts.services.values.allSatisfy({ $0 == "inactive" }) { (effects.restart, effects.reload) = ([], []) }
+        if facts.specDigest == nil, facts.services.values.allSatisfy({ $0 == "inactive" }) {
+            effects.restart = []
+            effects.reload = []
+        }
         if change?.runsSetupScript == true || input.settings.rerunsSetupScript(after: changed) {
             // The script may start units that are among the files.
             if effects.reloadsUnits {
@@ -179,7 +184,8 @@ extension MachineDriver {
     private func execute(
         _ effects: ContentEffects, waits: Bool = true, isRisky: Bool, _ delivery: Delivery, context: StepContext
     ) async throws {
-        let (machine, state) = (delivery.machine, delivery.state)
+        let machine = delivery.machine
+        let state = delivery.state
         let restart: String = waits ? "systemctl try-restart" : "systemctl --no-block try-restart"
         var lines: [String] = ["set -eu"] + effects.removals
         if effects.reloadsUnits { lines.append("systemctl daemon-reload") }

@@ -57,7 +57,8 @@ extension MachineDriver {
 
     /// Waits until the restarted services stay up, and until an API server that was serving before is ready again.
     func requireStability(of services: [NodeService], _ delivery: Delivery, context: StepContext) async throws {
-        let (machine, state) = (delivery.machine, delivery.state)
+        let machine = delivery.machine
+        let state = delivery.state
         if let broken = try await serviceStart.unstableService(among: services, on: machine, state: state, context: context) {
             throw await settingsFailure(of: broken, delivery)
         }
@@ -85,7 +86,8 @@ extension MachineDriver {
     func revert(
         _ input: NodeContentInput, after failure: SlipwayError, _ delivery: Delivery, context: StepContext
     ) async -> SlipwayError {
-        let (machine, state) = (delivery.machine, delivery.state)
+        let machine = delivery.machine
+        let state = delivery.state
         var failure = failure
         let correct = Self.correction(state)
         do {

@@ -150,7 +150,8 @@ public actor APIConnection {
 
     private func connectDirectly(to server: Server) async throws -> any ClusterAccess {
         var endpoint = try directEndpoint(url: server.url, secrets: try await secretsCache.secrets())
-        (endpoint.url, endpoint.connectsTo) = (server.url, server.connectsTo)
+        endpoint.url = server.url
+        endpoint.connectsTo = server.connectsTo
         return try connect(endpoint)
     }
 
@@ -168,7 +169,8 @@ public actor APIConnection {
 
     public func close() async {
         let all = replaced + [current?.access].compactMap(\.self)
-        (current, replaced) = (nil, [])
+        current = nil
+        replaced = []
         for access in all { await access.close() }
     }
 }

@@ -11,7 +11,10 @@ package struct GuardedDriver: Driver {
     private let guards: ArraySlice<any StepGuard>
 
     /// - Parameter guards: the outermost first.
-    package init(_ base: any Driver, guards: some Sequence<any StepGuard>) { (self.base, self.guards) = (base, ArraySlice(guards)) }
+    package init(_ base: any Driver, guards: some Sequence<any StepGuard>) {
+        self.base = base
+        self.guards = ArraySlice(guards)
+    }
 
     package func perform(_ step: Step, in context: StepContext) async throws -> StepOutcome {
         guard let first = guards.first else { return try await base.perform(step, in: context) }

@@ -167,6 +167,8 @@ extension Conversion {
                 record(setting, .lost(reason))
             }
         }
-        (spec.volumeIOPS, spec.volumeThroughput, spec.metadataHopLimit) = (trial.volumeIOPS, trial.volumeThroughput, trial.metadataHopLimit)
+        spec.volumeIOPS = trial.volumeIOPS
+        spec.volumeThroughput = trial.volumeThroughput
+        spec.metadataHopLimit = trial.metadataHopLimit
     }
 }

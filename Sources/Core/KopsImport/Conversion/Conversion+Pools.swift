@@ -8,7 +8,10 @@ extension Conversion {
         let zones = try convertZones(of: group, to: "pools[].zones")
         let (count, maximum) = convertSize(of: group)
         var pool = PoolSpec(name: name, zones: zones, count: count, instanceType: type)
-        if maximum != nil { (pool.minimum, pool.maximum) = (count, maximum) }
+        if maximum != nil {
+            pool.minimum = count
+            pool.maximum = maximum
+        }
         ledger.record(group.root["metadata.name"], name == group.name ? .carried("pools[].name") : .changed("the pool is called \(name)"))
         ledger.record(group.spec["role"], .carried("pools"))
         if provider.traits.hasSpotInstances {

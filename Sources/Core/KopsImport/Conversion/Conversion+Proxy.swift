@@ -2,7 +2,8 @@ import ClusterModel
 
 extension Conversion {
     mutating func convertProxy() {
-        let (source, server) = (old["egressProxy"], old["egressProxy.httpProxy"])
+        let source = old["egressProxy"]
+        let server = old["egressProxy.httpProxy"]
         guard let host = server["host"].text, !host.isEmpty else { return }
         // kops passes the URL to Go, whose default port is 80.
         let port = server["port"].number.flatMap { $0 == 0 ? nil : $0 } ?? 80

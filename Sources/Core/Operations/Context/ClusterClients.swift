@@ -69,7 +69,8 @@ package struct ClusterClients: Sendable {
         forget: @escaping @Sendable () async throws -> Void = {}
     ) -> [Action.Kind: any Driver] {
         let seen = guards.seen
-        let (cloud, assets) = (infrastructure.cloud, infrastructure.assets)
+        let cloud = infrastructure.cloud
+        let assets = infrastructure.assets
         var machines = MachineDriver(
             login: login, assets: assets, secretsCache: secretsCache, cloud: cloud, watchesBoots: watchesBoots, digests: digests)
         machines.program = infrastructure.program

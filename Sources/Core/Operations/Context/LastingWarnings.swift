@@ -76,7 +76,8 @@ struct LastingWarnings {
     }
 
     private func lostImages() async throws -> [Warning] {
-        let (images, store) = (spec.images ?? [], ImageStore(state.name, in: context.store))
+        let images = spec.images ?? []
+        let store = ImageStore(state.name, in: context.store)
         let lost = try await Set(images.map(\.sha256)).sorted().concurrentMap { try await store.has($0) ? nil : $0 }
         let names = images.filter { lost.contains($0.sha256) }.map(\.name)
         guard !names.isEmpty else { return [] }

@@ -145,7 +145,9 @@ package struct Observer: Sendable {
                 let names = tasks.start { await self.names(cloud, state: state) }
                 let workload = tasks.start { try await self.workload(access) }
                 var seen = try await addons.value
-                (seen.controlPlane, seen.nodes, seen.names) = (controlPlane, try await nodes.value, await names.value)
+                seen.controlPlane = controlPlane
+                seen.nodes = try await nodes.value
+                seen.names = await names.value
                 seen.manifestsDigest = ClusterManifests.digest(in: try await marker.value, cluster: state.identity)
                 seen.workload = try await workload.value
                 do {

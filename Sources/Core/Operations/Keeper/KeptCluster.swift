@@ -195,7 +195,11 @@ final class KeptCluster: Sendable {
         }
         memory.withLock { memory in
             memory.leads = true
-            if !isOwn { (memory.stored, memory.status.phase, memory.status.detail) = (nil, .watching, "") }
+            if !isOwn {
+                memory.stored = nil
+                memory.status.phase = .watching
+                memory.status.detail = ""
+            }
         }
         // Write the status before any pass, because commands request the lock only from a keeper that they know about.
         try await beat()

@@ -21,7 +21,8 @@ extension OperationContext {
     }
 
     private func lock(_ cluster: String, as owner: LockInfo, beforeKeeperOf files: KeeperFiles) async throws -> any StateSession {
-        var (forKeeper, forOthers) = (Duration.zero, Duration.zero)
+        var forKeeper = Duration.zero
+        var forOthers = Duration.zero
         var reportedHolder: LockInfo?
         let seen = Mutex<LockInfo?>(nil)
         while true {

@@ -36,7 +36,10 @@ struct MachinePromise: Sendable {
                 let hasSize = design.market != .spot && design.host == nil
                 promise = MachinePromise(status: .running, instanceType: hasSize ? design.instanceType : nil)
             case .cloud(.startMachine): promise.status = .running
-            case .cloud(.stopMachine): (promise.status, promise.services, promise.node) = (.stopped, [], nil)
+            case .cloud(.stopMachine):
+                promise.status = .stopped
+                promise.services = []
+                promise.node = nil
             case .cloud(.deleteMachine): promise = MachinePromise(status: .terminated, isNodeDeleted: promise.isNodeDeleted)
             case .cloud(.resizeMachine(let instanceType)): promise.instanceType = instanceType
             case .machine(.installBinaries(let version)): promise.release = version
@@ -46,8 +49,12 @@ struct MachinePromise: Sendable {
                 promise.services.subtract(services)
                 if services.contains(.kubelet) { promise.node = nil }
             case .machine(.rebootMachine): promise.isRebooted = true
-            case .cluster(.admitNode(let design)): (promise.node, promise.isNodeDeleted) = (design, false)
-            case .cluster(.deleteNode): (promise.node, promise.isNodeDeleted) = (nil, true)
+            case .cluster(.admitNode(let design)):
+                promise.node = design
+                promise.isNodeDeleted = false
+            case .cluster(.deleteNode):
+                promise.node = nil
+                promise.isNodeDeleted = true
             case .etcd(.leaveEtcd): promise.services = []
             case .etcd(.restoreEtcd):
                 // A restore stops the control plane and brings back older nodes.

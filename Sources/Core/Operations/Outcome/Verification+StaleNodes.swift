@@ -22,7 +22,8 @@ extension Verification {
     /// down, the next command does it.
     func deleteStaleNodes(baseline: Baseline?) async throws {
         guard deletesStaleNodes else { return }
-        let (state, store) = (try await open.session.known(), open.context.store)
+        let state = try await open.session.known()
+        let store = open.context.store
         guard try await store.notes(of: state).hasUncheckedNodes == true else { return }
         // There is rarely a stale node, so the first check logs in to no machine and reads no pods.
         let seen = try await open.clients.observe(state, inspecting: Observer.Inspection(logins: []))

@@ -37,7 +37,8 @@ struct HelmSequence {
             if index > 0, turns[index].change != nil, turns[index].forecast.rejection != nil {
                 turns[index] = try await turn(of: turns[index].step, after: earlier)
             }
-            let (step, forecast) = (turns[index].step, turns[index].forecast)
+            let step = turns[index].step
+            let forecast = turns[index].forecast
             earlier.deleted.formUnion(forecast.deletes.map(\.title))
             let changed = Set((forecast.objects ?? []).map(\.title))
             earlier.kinds += DefinedKind.all(in: outline(of: step).filter { changed.contains($0.objectTitle) })
@@ -72,7 +73,8 @@ struct HelmSequence {
     /// Removals go first, because they free names and ports. They wait only for the releases that need them a little longer, and for
     /// those that have yet to render, unless an earlier one wants their objects.
     private func ordered(_ turns: [Turn]) -> [Turn] {
-        let (removals, rest) = (turns.filter(\.isUninstall), turns.filter { !$0.isUninstall })
+        let removals = turns.filter(\.isUninstall)
+        let rest = turns.filter { !$0.isUninstall }
         let deleted = removals.flatMap(\.forecast.deletedByHelm)
         var needed = rest.lastIndex { $0.change?.dropsCustomResources == true || $0.change?.isUnrendered == true }.map { $0 + 1 } ?? 0
         if deleted.contains(where: { $0["webhooks"] != nil }) {

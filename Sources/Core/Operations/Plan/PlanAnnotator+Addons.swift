@@ -83,7 +83,8 @@ extension PlanAnnotator {
         var changingKinds = (desired.spec.helmReleases ?? []).filter { plan.targets(of: .applyRelease).contains($0.releaseID) }
             .flatMap { DefinedKind.all(in: Manifests.outline(of: $0)) }
         for index in steps {
-            let (name, action) = (plan.steps[index].address.name, plan.steps[index].action)
+            let name = plan.steps[index].address.name
+            let action = plan.steps[index].action
             let version: KubernetesVersion? = if case .cluster(.applyAddon(_, let version, _)) = action { version } else { nil }
             let ownership = AddonOwnership(name: name, state: state, access: access, run: open.context.run)
             let addon = desired.spec.wantedAddons.first { $0.name == name }

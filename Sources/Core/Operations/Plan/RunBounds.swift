@@ -57,7 +57,8 @@ struct RunBounds: Sendable {
     private func excessReleases(of planned: Planned) -> [String] {
         guard let allowed = limits.releases else { return [] }
         return planned.plan.steps.filter { $0.address.kind == .release }.compactMap { step in
-            let (id, newest) = (step.address.name, planned.seen.cluster.helmReleases?[step.address.name])
+            let id = step.address.name
+            let newest = planned.seen.cluster.helmReleases?[step.address.name]
             let isOwn = newest.map { $0.isOwn || $0.isResult(of: .uninstall) } == true
             return isOwn || allowed[id] == newest?.number ?? 0 ? nil : "change the Helm release \(id), which was changed outside Slipway"
         }

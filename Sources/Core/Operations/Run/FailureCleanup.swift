@@ -109,7 +109,8 @@ extension Observation {
         for index in copy.cluster.nodes.indices { copy.cluster.nodes[index].unschedulable = false }
         copy.hosts = hosts.mapValues { host in
             guard case .reached(var facts) = host else { return host }
-            (facts.backupAge, facts.unsentBackupAge) = (nil, nil)
+            facts.backupAge = nil
+            facts.unsentBackupAge = nil
             return .reached(facts)
         }
         return copy

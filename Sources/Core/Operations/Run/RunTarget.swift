@@ -28,7 +28,9 @@ struct RunTarget {
         }
         let hidesStoredSpec: Bool = applied != nil && desired != next
         self.session = hidesStoredSpec ? AppliedSpecSession(session, stored: stored, showing: desired) : session
-        (self.state, self.desired, self.applied) = (state, desired, applied)
+        self.state = state
+        self.desired = desired
+        self.applied = applied
         amended = run.amendment == nil ? nil : next
         leavesStoredChanges = hidesStoredSpec && state.desired != stored.desired
     }

@@ -61,7 +61,8 @@ struct CloudReview {
     private func obstacles(toResizing machine: DesiredMachine, from former: String?) async throws -> [Obstacle] {
         guard let former else { return [] }
         var obstacle = try await cloud.checks.obstacle(toResizing: machine.name, of: state.identity, to: machine.instanceType)
-        let (old, new) = (try await cloud.architecture(of: former), try await cloud.architecture(of: machine.instanceType))
+        let old = try await cloud.architecture(of: former)
+        let new = try await cloud.architecture(of: machine.instanceType)
         if old != new {
             obstacle = Obstacle(
                 "\(machine.name) has a system for \(old.rawValue), and \(machine.instanceType) is \(new.rawValue)",

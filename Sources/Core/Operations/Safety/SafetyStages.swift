@@ -13,8 +13,10 @@ extension ClusterSession {
     }
 
     func guards(for reviewed: ReviewedPlan, state: ClusterState) -> RunGuards {
-        let (plan, seen) = (reviewed.plan, reviewed.seen)
-        let (broken, leaving) = (seen?.machines(of: state, where: \.isBroken) ?? [], plan.targets(of: .deleteMachine))
+        let plan = reviewed.plan
+        let seen = reviewed.seen
+        let broken = seen?.machines(of: state, where: \.isBroken) ?? []
+        let leaving = plan.targets(of: .deleteMachine)
         let degraded = broken.union(seen?.machines(of: state, where: \.awaitsRepair) ?? [])
         let checks = RollChecks(Prober(clients: clients, run: context.run), plan: plan, state: state, broken: broken)
         return RunGuards(

@@ -85,7 +85,8 @@ public struct ApplyPlan: Sendable {
     public func callAsFunction(
         _ file: PlanFile, opensToWorld: Bool = false, yes: Bool, preview: @Sendable (Plan) -> Void
     ) async throws -> OperationResult {
-        let (digest, drain) = (try file.digest, file.overrides)
+        let digest = try file.digest
+        let drain = file.overrides
         let desired = try await context.openSecretFiles(file.secretFiles, into: file.desired)
         let location = context.store.location
         var run = PlanRun(

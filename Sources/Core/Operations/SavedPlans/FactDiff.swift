@@ -5,7 +5,8 @@ import Foundation
 enum FactDiff {
     static func differences(old: Observation, new: Observation) throws -> [String] {
         guard old != new else { return [] }
-        let (before, after) = (try fields(old), try fields(new))
+        let before = try fields(old)
+        let after = try fields(new)
         return Set(before.keys).union(after.keys).sorted().compactMap { path in
             guard before[path] != after[path] else { return nil }
             return "\(path): \(before[path] ?? "none") -> \(after[path] ?? "none")"

@@ -134,8 +134,10 @@ public struct PlanFile: Codable, Sendable, Equatable {
     /// - Parameter now: a fresh plan, created with this plan's pods and budgets.
     func stepChanges(in now: Planned) -> [String] {
         var lines: [String] = []
-        let (steps, newSteps) = (plan.steps.map(\.withoutRandomParts), now.plan.steps.map(\.withoutRandomParts))
-        let (before, after) = (steps.keyed(by: \.id), newSteps.keyed(by: \.id))
+        let steps = plan.steps.map(\.withoutRandomParts)
+        let newSteps = now.plan.steps.map(\.withoutRandomParts)
+        let before = steps.keyed(by: \.id)
+        let after = newSteps.keyed(by: \.id)
         for step in plan.steps where after[step.id] == nil { lines.append("no longer to be done: \(step.id) (\(step.reason))") }
         for step in newSteps {
             guard let old = before[step.id] else {

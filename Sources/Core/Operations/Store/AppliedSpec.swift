@@ -38,7 +38,8 @@ extension Cluster {
         let stored = state.desired.spec
         // The lines must stay as they were written. With their defaults filled in, the two specs would never be equal.
         let written: [HostSpec] = (stored.controlPlane.hosts ?? []) + stored.pools.flatMap { $0.hosts ?? [] }
-        let (listedBefore, listed) = (spec.listedHosts, written.keyed(by: \.address))
+        let listedBefore = spec.listedHosts
+        let listed = written.keyed(by: \.address)
         let login = stored.cloud.hosts?.login ?? HostLogin()
         let hasNewLogin = login != spec.cloud.hosts?.login ?? HostLogin()
         let used = Set(state.machines.values.compactMap { $0.host?.address })
@@ -53,7 +54,9 @@ extension Cluster {
                     return hasNewLogin ? spec.withLoginDefaults(old) : old
                 }
                 var line = old
-                (line.login, line.name, line.hostKey) = (new.login, new.name, new.hostKey)
+                line.login = new.login
+                line.name = new.name
+                line.hostKey = new.hostKey
                 return line
             }
             return kept + moved

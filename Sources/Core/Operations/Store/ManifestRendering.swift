@@ -63,7 +63,8 @@ private struct ManifestRendering {
             guard let old = try previousEntry(named: entries[index].name) ?? renamedEntry(entries[index]) else { continue }
             previous[index] = old
             entries[index].objects = old.objects
-            let (new, known) = (entries[index].settings, old.settings)
+            let new = entries[index].settings
+            let known = old.settings
             if (new.chart, new.repository, new.version) == (known.chart, known.repository, known.version) {
                 entries[index].settings.sha256 = new.sha256 ?? known.sha256
             }
@@ -117,7 +118,9 @@ private struct ManifestRendering {
                 continue
             }
             var entry = ManifestSpec(name: name)
-            (entry.settings, entry.storedVersion, entry.objects) = (objects.inputs.settings, version, objects)
+            entry.settings = objects.inputs.settings
+            entry.storedVersion = version
+            entry.objects = objects
             return entry
         }
         return nil
@@ -145,7 +148,8 @@ private struct ManifestRendering {
                     let others = kinds.indices.filter { $0 != index }.flatMap { kinds[$0] }
                     let objects = try await objects(of: entries[index], seeing: others, after: previous[index]?.objects)
                     filter.add(objects)
-                    (entries[index].objects, entries[index].settings) = (objects, objects.inputs.settings)
+                    entries[index].objects = objects
+                    entries[index].settings = objects.inputs.settings
                     kinds[index] = DefinedKind.all(in: objects.outline)
                 } catch let error as SlipwayError {
                     // A chart may insist on a kind that a later entry defines.
@@ -176,7 +180,9 @@ private struct ManifestRendering {
             name: entry.name, settings: settings, source: SHA256.hash(data: input.source.reveal()).hexadecimal, request: request)
         // As with Helm itself, a change of the cluster is no reason for an upgrade.
         if isRelease(entry) {
-            (inputs.request.kubernetesVersion, inputs.request.apiVersions, inputs.request.clusterScopedKinds) = ("", [], [])
+            inputs.request.kubernetesVersion = ""
+            inputs.request.apiVersions = []
+            inputs.request.clusterScopedKinds = []
         }
         if let known = [previous, entry.objects].compactMap({ $0 }).first(where: { $0.inputs == inputs }) { return known }
         let rendered = try await input.render(request)
@@ -205,7 +211,8 @@ private struct ManifestRendering {
         let isSame = objects.installsTheSame(as: previous?.objects)
         // Warnings are shown with the step that applies the objects, so they need one.
         let objectsID: String = isSame && objects.warnings.isEmpty ? previous?.objectsID ?? id : id
-        (entries[index].storedVersion, entries[index].secretContent) = (objectsID + id, content)
+        entries[index].storedVersion = objectsID + id
+        entries[index].secretContent = content
     }
 }
 

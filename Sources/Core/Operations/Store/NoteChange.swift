@@ -34,11 +34,17 @@ extension ClusterNotes {
         switch change {
         case .specPending: if !state.machines.isEmpty { appliedSpec = appliedSpec ?? state.desired }
         case .specBegun(let desired, let digest):
-            if !state.machines.isEmpty, desired != appliedSpec ?? state.desired { (isSpecUnfinished, unfinishedPlanSpec) = (true, digest) }
+            if !state.machines.isEmpty, desired != appliedSpec ?? state.desired {
+                isSpecUnfinished = true
+                unfinishedPlanSpec = digest
+            }
             appliedSpec = nil
         case .specAmended(let applied): appliedSpec = applied
         case .specDelivered(let serial): appliedSerial = serial
-        case .specFinished: (appliedSpec, isSpecUnfinished, unfinishedPlanSpec) = (nil, nil, nil)
+        case .specFinished:
+            appliedSpec = nil
+            isSpecUnfinished = nil
+            unfinishedPlanSpec = nil
         case .specOrigin(let files): origin = files
         case .poolDeleted(let pool): appliedSpec?.spec.pools.removeAll { $0.name == pool }
         case .stateRebuilt(let serial, let knowsAppliedSpec):

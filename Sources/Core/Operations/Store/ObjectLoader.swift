@@ -11,7 +11,8 @@ actor ObjectLoader: StoredObjectSource {
 
     /// Returns the spec with its objects. Missing ones stay nil, so that they block only the step that applies them.
     func loading(into cluster: Cluster) async throws -> Cluster {
-        var (cluster, entries) = (cluster, cluster.spec.entries)
+        var cluster = cluster
+        var entries = cluster.spec.entries
         for (index, entry) in entries.enumerated() where entry.objects == nil {
             guard let version = entry.storedVersion else { continue }
             entries[index].objects = try await objects(version, carried: entry.secretContent)

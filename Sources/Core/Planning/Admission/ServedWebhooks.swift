@@ -37,7 +37,8 @@ public struct ServedWebhooks: Sendable {
         func blocks(_ entry: Entry, _ other: Entry) -> Bool {
             other.podLabels.map { intercepts(entry, anyOf: AdmissionRequest.replacingPod(in: other.service.namespace, labels: $0)) } == true
         }
-        var (aside, waiting) = (down.filter(blocksNodes), down)
+        var aside = down.filter(blocksNodes)
+        var waiting = down
         while true {
             let closed = waiting.filter { !aside.contains($0) }
             // A webhook without a Service never returns.

@@ -36,7 +36,8 @@ public struct Baseline: Codable, Sendable, Equatable {
     /// Returns nil if the plan evicts no pod of an application.
     public init?(before plan: Plan, towards spec: ClusterSpec, state: ClusterState, seen: Observation) {
         guard !plan.takesClusterDown, plan.mayEndPods, let pods = seen.cluster.workload?.pods.filter({ !$0.isFinished }) else { return nil }
-        let (drained, changes) = (plan.targets(of: .drainNode), plan.nodeChanges(of: seen.cluster.nodes))
+        let drained = plan.targets(of: .drainNode)
+        let changes = plan.nodeChanges(of: seen.cluster.nodes)
         func isEvicted(_ pod: PodObservation) -> Bool {
             drained.contains(pod.node ?? "") || changes[pod.node ?? ""]?.evictingTaint(of: pod) != nil
         }

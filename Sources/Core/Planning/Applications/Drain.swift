@@ -97,7 +97,10 @@ public struct Drain: Sendable {
         // Evicting a replacement that came back despite the cordon would only bring another. It ends with the machine.
         going.removeAll { !known.contains($0.uid) && $0.application.map(mayReturn.contains) == true }
         known.formUnion(going.map(\.uid))
-        for pod in going where pod.isEnding && evictedAt[pod.uid] == nil { (evictedAt[pod.uid], blocked[pod.uid]) = (now, nil) }
+        for pod in going where pod.isEnding && evictedAt[pod.uid] == nil {
+            evictedAt[pod.uid] = now
+            blocked[pod.uid] = nil
+        }
         silentSince = nodeIsReady ? nil : silentSince ?? now
         if let silentSince {
             going.removeAll { pod in
@@ -134,7 +137,10 @@ public struct Drain: Sendable {
         let blockedPods = pods.filter { evictedAt[$0.uid] == nil }
         guard !hasForced, !blockedPods.isEmpty else { return pods.contains { isInGracePeriod($0, now: now) } ? .wait : .done }
         hasForced = true
-        for pod in blockedPods { (evictedAt[pod.uid], blocked[pod.uid]) = (now, nil) }
+        for pod in blockedPods {
+            evictedAt[pod.uid] = now
+            blocked[pod.uid] = nil
+        }
         return .delete(blockedPods)
     }
 

@@ -18,7 +18,9 @@ struct EditedAddon {
     }
 
     private init(_ addon: Addon, edits: [ClusterObservation.EditedObject], state: ClusterState) {
-        (name, self.edits, self.state) = (addon.name, edits, state)
+        name = addon.name
+        self.edits = edits
+        self.state = state
         for object in (try? addon.objects(AddonInput(state.desired, for: state.heldVersion))) ?? [] {
             let name = object["metadata"]?["name"]?.text ?? ""
             let title = "\(object["metadata"]?["namespace"]?.text ?? "default")/\(name)"

@@ -162,7 +162,8 @@ struct RootCauses {
     }
 
     private func cause(of index: Int, at address: Address, on machine: MachineEntry) -> Int? {
-        let (name, finding) = (machine.name, findings[index])
+        let name = machine.name
+        let finding = findings[index]
         guard finding.problem.kind != .cordonedNode else { return nil }
         if let death = death(of: name) {
             if death == index { return state.bastion(to: machine).flatMap { self.death(of: $0.name) } ?? find(.logins, cluster) }

@@ -16,7 +16,10 @@ public struct UnfinishedWork: Sendable {
 
     /// The last two parameters come from the notes. Without them, the list still has everything that leaves machines half changed.
     public init(_ state: ClusterState, isRotating: Bool, upgradeTarget: KubernetesVersion? = nil, lastRoll: RollRequest? = nil) {
-        (self.state, self.isRotating, self.upgradeTarget, self.lastRoll) = (state, isRotating, upgradeTarget, lastRoll)
+        self.state = state
+        self.isRotating = isRotating
+        self.upgradeTarget = upgradeTarget
+        self.lastRoll = lastRoll
     }
 
     public var items: [Item] {

@@ -167,7 +167,8 @@ public enum Validation {
         /// Returns the removed hosts that are up, and may serve the cluster's old data or run its old pods.
         private func removedHosts() -> [Problem] {
             state.removedHosts.compactMap { record in
-                let (address, machine) = (Address(.host, record.address), record.machine.name)
+                let address = Address(.host, record.address)
+                let machine = record.machine.name
                 switch observation.cloud.hostConditions?[machine] {
                 case .running?:
                     return Problem(
@@ -263,7 +264,8 @@ public enum Validation {
 
         /// Returns why a machine's content has another digest. It names settings without their values, which may be secret.
         private func difference(_ facts: HostFacts, of entry: MachineEntry) -> String {
-            let (old, new) = (facts.settings ?? [:], NodeSettings(of: entry.design, in: desired.spec).summary)
+            let old = facts.settings ?? [:]
+            let new = NodeSettings(of: entry.design, in: desired.spec).summary
             let settings = Set(old.keys).union(new.keys).filter { old[$0] != new[$0] }.sorted()
             if !settings.isEmpty { return "it differs in \(TerminalText.listed(settings, atMost: 3))" }
             if !changedFields.isEmpty { return "the spec has changed in \(TerminalText.listed(changedFields, atMost: 3))" }

@@ -67,10 +67,18 @@ public struct Prediction: Sendable {
         case .machine(.connect): changeFacts(of: name) { _ in }
         case .machine(.installBinaries(let version)):
             let companions = try NodeBinaries(for: state.machines[name]?.role ?? .worker, version, of: state.desired.spec).companions
-            changeFacts(of: name) { ($0.binaries, $0.companions) = (version, companions) }
+            changeFacts(of: name) {
+                $0.binaries = version
+                $0.companions = companions
+            }
             if let held = state.machines[name]?.version, held != version { state.apply(.machineUpgrading(name: name)) }
         case .machine(.installContent(let digest)):
-            changeFacts(of: name) { ($0.specDigest, $0.damagedFiles, $0.certificatesUntil, $0.certificatesFrom) = (digest, [], nil, nil) }
+            changeFacts(of: name) {
+                $0.specDigest = digest
+                $0.damagedFiles = []
+                $0.certificatesUntil = nil
+                $0.certificatesFrom = nil
+            }
         case .machine(.startServices(let services)): set(services, to: "active", on: name)
         case .machine(.stopServices(let services)): set(services, to: "inactive", on: name)
         case .machine(.startEtcd):
@@ -85,7 +93,10 @@ public struct Prediction: Sendable {
         case .etcd(.joinEtcd):
             // A member that was added but never started has no name.
             members = members.filter { $0.name != name && !$0.name.isEmpty } + [EtcdFacts.Member(id: 0, name: name)]
-            changeFacts(of: name) { ($0.hasEtcdData, $0.isFormingEtcd) = (true, false) }
+            changeFacts(of: name) {
+                $0.hasEtcdData = true
+                $0.isFormingEtcd = false
+            }
             set([.etcd], to: "active", on: name)
         case .etcd(.leaveEtcd): members.removeAll { $0.name == name }
         case .cluster(.admitNode(let design)): admit(name, as: design)
@@ -110,7 +121,8 @@ public struct Prediction: Sendable {
 
     /// Adds a running machine. Its id and address are placeholders, because the planner only checks that it has them.
     private mutating func create(_ design: DesiredMachine) {
-        let (name, address) = (design.name, IPv4Address(rawValue: 0))
+        let name = design.name
+        let address = IPv4Address(rawValue: 0)
         let make = state.machines[name]?.make ?? state.desired.spec.template(of: design.pool)
         // A host is matched with the spec by its address, so it must not get the placeholder.
         let entry = MachineEntry(design, make: make, token: name, providerID: name, address: design.host == nil ? address : nil)

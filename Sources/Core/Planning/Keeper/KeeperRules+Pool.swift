@@ -115,7 +115,8 @@ extension KeeperRules {
     /// - Parameter waits: Whether another machine of the pool is being replaced.
     private func downVerdict(_ machine: Machine, waits: Bool) -> KeeperVerdict {
         if let exemption = exemption(of: machine) { return exemption }
-        let (age, sinceRestart) = (watch.age(of: machine), watch.timeSinceRestart(of: machine))
+        let age = watch.age(of: machine)
+        let sinceRestart = watch.timeSinceRestart(of: machine)
         if machine.condition == .notReady, sinceRestart == nil, count(.unready, of: machine) < hourlyLimit {
             guard age >= restartDelay else {
                 return .waiting("\(text([machine])); its kubelet is restarted at \(time(in: restartDelay - age))")

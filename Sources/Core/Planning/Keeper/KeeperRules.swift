@@ -118,7 +118,8 @@ public struct KeeperRules: Sendable {
     var failing: [KeeperObservation.Machine] {
         // Clouds reclaim spot machines in bulk, which doesn't mean that new ones would fail. Machines that the autoscaler wants removed
         // count until their removal starts, or it could hide a mass failure by deleting them.
-        let (begun, leaving) = (history.leaving, observation.leaving)
+        let begun = history.leaving
+        let leaving = observation.leaving
         return observation.machines.filter { machine in
             machine.role == .worker && machine.condition != .healthy && !machine.isNew && !begun.contains(machine.name)
                 && (machine.condition != .gone || !(machine.isSpot || leaving.contains(machine.name)))
@@ -136,7 +137,8 @@ public struct KeeperRules: Sendable {
 
     /// Returns the nodes that wait for a removal that the keeper can't start, or whose request was lost.
     private func abandonedRemovals(_ obstacles: [String: PoolObstacles]) -> [String] {
-        let (begun, requested) = (history.leaving, observation.leaving)
+        let begun = history.leaving
+        let requested = observation.leaving
         let abandoned = observation.machines.filter { machine in
             guard observation.scales(machine.pool), !machine.isNew, !begun.contains(machine.name) else { return false }
             if requested.contains(machine.name) { return obstacles[machine.pool]?.removal != nil }

@@ -32,7 +32,8 @@ extension Planner {
         plan.steps += giveUp(input, made: input.discarded.sorted()).steps.filter { input.discarded.contains($0.machineName) }
         guard !plan.isEmpty else { throw refusal("the remaining changes are for other machines", input) }
         plan.warnings = []
-        (plan.notes, plan.turns) = (nil, nil)
+        plan.notes = nil
+        plan.turns = nil
         return plan
     }
 
@@ -118,7 +119,8 @@ extension PlanningInput {
         }
         input.discarded = Set(unproven)
         guard let pool = desired.spec.pools.first(where: { $0.name == repair.pool }) else { return input }
-        let (full, avoided) = (fullZones[pool.name] ?? [], Set(repair.avoidedZones ?? []))
+        let full = fullZones[pool.name] ?? []
+        let avoided = Set(repair.avoidedZones ?? [])
         guard !avoided.isSuperset(of: pool.zones) else { return input }
         input.avoidedZones = avoided
         // Without a fallback some zone must remain, or the plan would return to one that has no capacity.

@@ -11,7 +11,8 @@ extension KeeperObservation {
         guard scales(pool) else { return [] }
         let own = scaleRequests.filter { $0.pool == pool }
         let requestedSize: Int? = own.first { $0.kind == .grow }?.size
-        let (members, leaving) = (self.members(of: pool), self.leaving)
+        let members = self.members(of: pool)
+        let leaving = self.leaving
         let silent: [String] = members.filter { isSilentHost($0) }.map(\.name)
         let going: [String] = own.flatMap(\.machines).filter { !silent.contains($0) }
         let removals: [KeeperRepair] = going.isEmpty ? [] : [KeeperRepair(kind: .shrink, pool: pool, machines: going)]

@@ -79,7 +79,8 @@ extension Planner {
 
     /// A rolling update would keep a machine that is updated in place, which must not be reported as a deletion.
     private static func refuseInPlace(_ entry: MachineEntry, _ input: PlanningInput) throws {
-        let (spec, name) = (input.desired.spec, input.state.name)
+        let spec = input.desired.spec
+        let name = input.state.name
         let isControlPlane = entry.role == .controlPlane
         let strategy = isControlPlane ? spec.controlPlane.strategy : spec.pools.first { $0.name == entry.pool }?.update.strategy
         guard strategy == .inPlace else { return }

@@ -134,7 +134,8 @@ private struct Patch {
     /// Adds one machine's steps, and returns the last of them.
     private mutating func plan(_ machine: MachineEntry, after: String?, othersInPool: Int) -> String? {
         let updates = updates(of: machine)
-        let (host, node) = (Address(.host, machine.name), Address(.node, machine.name))
+        let host = Address(.host, machine.name)
+        let node = Address(.node, machine.name)
         let reason = Reason("operating system", new: updates?.needsUpgrade == false ? "rebooted" : "upgraded")
         var last = after
         func add(_ address: Address, _ action: Action, guards: [Guard] = []) {

@@ -140,7 +140,8 @@ public enum Planner {
 
     /// Whether the plan removes a control plane machine from a zone that the network keeps only for such machines.
     private static func leavesZone(_ fleet: Fleet, _ input: PlanningInput) throws -> Bool {
-        let (spec, changeSet) = (input.desired.spec, fleet.controlPlaneChanges)
+        let spec = input.desired.spec
+        let changeSet = fleet.controlPlaneChanges
         let removed = changeSet.dead + changeSet.leaving + changeSet.swaps.map(\.old)
         guard removed.contains(where: { !spec.controlPlane.zones.contains($0.entry.zone) }) else { return false }
         return try input.state.networkSpec(spec).networkParts() != spec.networkParts()

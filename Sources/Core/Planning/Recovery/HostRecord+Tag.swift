@@ -13,7 +13,9 @@ extension HostRecord {
         let members = state.machines.controlPlane.filter { $0.address != nil }.sorted { $0.name < $1.name }.map { entry in
             var entry = entry
             // The copy isn't updated for these, and a recovery reads the release from the cluster.
-            (entry.version, entry.isUpgrading, entry.isNew) = (nil, nil, nil)
+            entry.version = nil
+            entry.isUpgrading = nil
+            entry.isNew = nil
             return HostRecord(entry, .inUse)
         }
         let encoder = JSONEncoder()

@@ -88,7 +88,8 @@ extension SpecRules {
 
     /// Checks EC2's limits. A gp3 volume has at most 500 IOPS per GiB, and 1 MiB/s per four IOPS.
     private mutating func checkLaunchSettings(of group: any MachineGroupSpec, volumeSize: Int, at path: FieldPath) {
-        let (iops, throughput) = (MachineTemplate.baselineIOPS, MachineTemplate.baselineThroughput)
+        let iops = MachineTemplate.baselineIOPS
+        let throughput = MachineTemplate.baselineThroughput
         let limits: [(name: String, value: Int?, least: Int, most: Int, bound: String)] = [
             ("volumeIOPS", group.volumeIOPS, iops, min(max(volumeSize, 8), 160) * 500, " for a volume of \(volumeSize) GiB"),
             (

@@ -79,7 +79,8 @@ extension SpecRules {
     }
 
     private mutating func checkHetznerRanges(_ settings: HetznerCloudSpec) {
-        let (servers, pods) = (settings.cidr, spec.network.podCIDR)
+        let servers = settings.cidr
+        let pods = spec.network.podCIDR
         // The rules for all clouds report an overlap.
         guard !servers.overlaps(pods) else { return }
         let range = settings.networkRange(pods: pods)

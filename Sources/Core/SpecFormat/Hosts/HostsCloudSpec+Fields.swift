@@ -72,7 +72,8 @@ extension HostSpec {
                     return plain.read(&reader, entry, &host)
                 }
                 do {
-                    (host.address, host.name) = (try resolve(name), name)
+                    host.address = try resolve(name)
+                    host.name = name
                     reader.record(valueAt: entry.path)
                 } catch {
                     reader.report(

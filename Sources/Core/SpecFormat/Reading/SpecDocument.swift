@@ -53,13 +53,15 @@ struct SpecDocument {
             throw SpecDiagnostics([FindingLocator(file: file, lines: source.lines).diagnostic(for: finding)])
         }
         guard linesBefore > 0 else {
-            (root, renamedKeys) = (first, nodes.renamedKeys)
+            root = first
+            renamedKeys = nodes.renamedKeys
             return
         }
         guard let moved = try? YAMLNodes(String(repeating: "\n", count: linesBefore) + source.text), let node = moved.roots.first else {
             throw SpecDiagnostics([Diagnostic(.error, path: "", message: "the file cannot be merged with the earlier ones", file: file)])
         }
-        (root, renamedKeys) = (node, moved.renamedKeys)
+        root = node
+        renamedKeys = moved.renamedKeys
     }
 
     private static func diagnostics(

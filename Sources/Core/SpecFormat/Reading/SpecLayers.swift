@@ -59,7 +59,8 @@ struct SpecLayers {
     func placed(_ diagnostic: Diagnostic) -> Diagnostic {
         guard let line = diagnostic.line else { return diagnostic }
         var placed = diagnostic
-        (placed.file, placed.line) = (files[file(at: line)].name, ownNumber(of: line))
+        placed.file = files[file(at: line)].name
+        placed.line = ownNumber(of: line)
         return placed
     }
 }

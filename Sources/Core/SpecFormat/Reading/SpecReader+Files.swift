@@ -34,7 +34,8 @@ extension SpecReader {
             var file = written
             file.source = nil
             guard !unreadable.contains(item) else { return file }
-            let (content, source) = (item.field("content"), item.field("source"))
+            let content = item.field("content")
+            let source = item.field("source")
             if isGiven(content), isGiven(source) {
                 report(source, "the file has both 'source' and 'content'", suggestion: "keep one of them")
             } else if file.isSecret, let blank = [content, source].first(where: { marks[$0] != nil && !isGiven($0) }) {
@@ -55,7 +56,9 @@ extension SpecReader {
                 if file.content.isEmpty, !unreadable.contains(field) {
                     report(field, "the secret file is empty", suggestion: "give it its content")
                 }
-                (file.secretContent, file.content, file.secretVersion) = (Secret(file.content), "", nil)
+                file.secretContent = Secret(file.content)
+                file.content = ""
+                file.secretVersion = nil
             }
             return file
         }

@@ -19,7 +19,9 @@ extension SpecReader {
         for (index, written) in (spec.manifests ?? []).enumerated() {
             let path = FieldPath.manifests.index(index)
             var manifest = written
-            (manifest.files, manifest.values, manifest.valuesFiles) = (nil, nil, nil)
+            manifest.files = nil
+            manifest.values = nil
+            manifest.valuesFiles = nil
             if written.isStored {
                 refuseInput(besidesVersionOf: path)
             } else if written.settings.chart != nil {
@@ -44,7 +46,8 @@ extension SpecReader {
         for (index, written) in (spec.helmReleases ?? []).enumerated() {
             let path = FieldPath.helmReleases.index(index)
             var release = written
-            (release.values, release.valuesFiles) = (nil, nil)
+            release.values = nil
+            release.valuesFiles = nil
             if written.isStored {
                 refuseInput(besidesVersionOf: path)
             } else if written.settings.chart != nil {
@@ -133,6 +136,7 @@ extension ManifestSpec {
         let text = content
         let renderer = ManifestRenderer(of: name) { _ in ManifestRenderer.Output(first: text, second: text) }
         input = ManifestInput(source: Secret(text), values: [:]) { try await renderer.render($0) }
-        (content, storedVersion) = ("", Self.pendingVersion)
+        content = ""
+        storedVersion = Self.pendingVersion
     }
 }

@@ -39,7 +39,8 @@ extension SpecRules {
     /// Slipway gives the keeper only the cloud's token, and a new machine has nothing that was copied by hand. These are warnings, because
     /// an image or a setup script can provide the rest.
     private mutating func checkKeeperWithToken() {
-        let (environment, key) = ("/etc/slipway-keeper/environment", "/etc/slipway-keeper/.config/slipway/key")
+        let environment = "/etc/slipway-keeper/environment"
+        let key = "/etc/slipway-keeper/.config/slipway/key"
         let paths: [String] = (spec.controlPlane.files ?? []).map(\.path)
         if !paths.contains(environment) {
             warning(

@@ -93,7 +93,8 @@ extension SpecRules {
 
     /// Conflicts with other entries are found later, when the objects have their namespaces.
     private mutating func checkStored(_ text: Secret, of name: String, at place: FieldPath) {
-        let (size, limit) = (text.reveal().count, ManifestRenderer.maximumBytes)
+        let size = text.reveal().count
+        let limit = ManifestRenderer.maximumBytes
         guard size <= limit else {
             return error(place, "the objects have more than \(limit >> 20) MiB", "split them into several entries", hidesSource: true)
         }

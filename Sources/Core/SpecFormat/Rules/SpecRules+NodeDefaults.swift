@@ -31,9 +31,11 @@ extension SpecRules {
         let own: any MachineGroupSpec
         var rest: [FieldPath.Component]
         if path.components.starts(with: FieldPath.controlPlane.components) {
-            (own, rest) = (spec.controlPlane, Array(path.components.dropFirst(2)))
+            own = spec.controlPlane
+            rest = Array(path.components.dropFirst(2))
         } else if path.components.starts(with: FieldPath.pools.components), case .index(let index)? = path.components.dropFirst(2).first {
-            (own, rest) = (spec.pools[index], Array(path.components.dropFirst(3)))
+            own = spec.pools[index]
+            rest = Array(path.components.dropFirst(3))
         } else {
             return nil
         }
@@ -43,7 +45,8 @@ extension SpecRules {
         case .field("setupScript"):
             guard own.setupScript == nil, defaults.setupScript != nil else { return nil }
         case .field("files"):
-            let (files, common) = (own.files ?? [], defaults.files ?? [])
+            let files = own.files ?? []
+            let common = defaults.files ?? []
             if case .index(let index)? = rest.dropFirst().first {
                 guard index >= files.count else { return nil }
                 let overridden = Set(files.map(\.path))

@@ -14,7 +14,8 @@ extension SpecRules {
         if let url = proxy.https { checkProxyURL(url, at: FieldPath.proxy.field("https")) }
         // An error quotes its line, which may also have a URL.
         let hidesSource = ([proxy.http ?? "", proxy.https ?? ""] + (proxy.noProxy ?? [])).contains { $0.contains("@") }
-        let (exceptions, path) = (proxy.noProxy ?? [], FieldPath.proxy.field("noProxy"))
+        let exceptions = proxy.noProxy ?? []
+        let path = FieldPath.proxy.field("noProxy")
         for (index, text) in exceptions.enumerated() where !Self.isProxyException(text) {
             error(
                 path.index(index), "this is not a name, a domain, an IPv4 address or a range",

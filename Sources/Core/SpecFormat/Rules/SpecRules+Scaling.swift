@@ -3,7 +3,8 @@ import ClusterModel
 /// Rules for autoscaled pools.
 extension SpecRules {
     mutating func checkScaling(of pool: PoolSpec, at path: FieldPath) {
-        let (minPath, maxPath) = (path.field("min"), path.field("max"))
+        let minPath = path.field("min")
+        let maxPath = path.field("max")
         guard let maximum = pool.maximum else {
             if pool.minimum != nil { error(minPath, "a pool without max does not scale", "add max, or write count") }
             return

@@ -39,7 +39,8 @@ extension SpecRules {
     /// Kubelet doesn't start if it has to reserve more memory than the machine has.
     private mutating func checkReservations(_ kubelet: [String: JSONValue], on types: [String], at group: FieldPath) {
         guard !cloud.listsHosts else { return }
-        var (names, total) = ([String](), 0)
+        var names = [String]()
+        var total = 0
         for (name, key) in [("kubeReserved", "memory"), ("systemReserved", "memory"), ("evictionHard", "memory.available")] {
             guard let quantity = kubelet[name]?.members[key]?.text else { continue }
             let bytes = ComputeResources(quantities: ["memory": quantity]).memory

@@ -40,11 +40,13 @@ public struct FieldDescription: Encodable, Sendable {
     public init(path: String) throws {
         var steps = try SpecEdit.components(path.replacing("[]", with: ""))
         if let first = steps.first, !FieldNames.document.contains(first) { steps.insert("spec", at: 0) }
-        var (field, mayBeItem) = (Self.document, false)
+        var field = Self.document
+        var mayBeItem = false
         for (index, step) in steps.enumerated() {
             let names = field.fields.map(\.name)
             if let next = field.fields.first(where: { $0.name == step }) {
-                (field, mayBeItem) = (next, next.hasItems)
+                field = next
+                mayBeItem = next.hasItems
             } else if mayBeItem, index < steps.count - 1 || names.isEmpty || path.hasSuffix("]") {
                 mayBeItem = false
             } else {

@@ -24,7 +24,8 @@ extension ClusterFolder {
     private func fold(_ bytes: [UInt8], _ journalBytes: [UInt8], _ files: FileSystem, _ name: String) throws -> LoadedState {
         do {
             var document = try StateDocument(bytes)
-            let (sequence, serial) = (document.body.sequence, document.state.serial)
+            let sequence = document.body.sequence
+            let serial = document.state.serial
             try document.replay(Journal(journalBytes))
             return LoadedState(
                 document: document, foldedSequence: sequence, foldedSerial: serial, documentSize: bytes.count,

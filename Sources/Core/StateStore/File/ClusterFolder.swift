@@ -47,7 +47,8 @@ extension ClusterFolder {
 
     /// Returns the relative paths of Slipway's files, and all other files and folders.
     func content(_ files: FileSystem) throws -> (own: [String], foreign: [Foreign]) {
-        var (own, foreign): ([String], [Foreign]) = ([], [])
+        var own: [String] = []
+        var foreign: [Foreign] = []
         func add(_ entry: EntryName, in folder: String? = nil, isOwn: (String) -> Bool) {
             let found = Foreign(folder: folder, name: entry)
             if let name = entry.text, isOwn(name) { own.append(found.path) } else { foreign.append(found) }

@@ -52,7 +52,8 @@ extension KubernetesClient {
                         return "\(cause.field ?? "")\(words.count > 2 ? " (\(words[1]))" : "")"
                     }
                 } catch KubernetesAPIError.refused(let failure) where failure.isInvalidObject {
-                    (forecast.refusal, forecast.needsRecreation) = (failure.summary, failure.isImmutableFieldError)
+                    forecast.refusal = failure.summary
+                    forecast.needsRecreation = failure.isImmutableFieldError
                     forecast.dependsOnOthers = !failure.isCertain
                     break
                 }

@@ -97,10 +97,14 @@ extension KubernetesClient {
                 } catch KubernetesAPIError.refused(let failure) where failure.status == 410 && next != nil && restarts < Self.restartLimit {
                     // A single request couldn't expire, but that of a large cluster would exceed the limits on size and time.
                     try await decoders.waitForAll()
-                    (pages, running, next, restarts) = ([], 0, nil, restarts + 1)
+                    pages = []
+                    running = 0
+                    next = nil
+                    restarts = restarts + 1
                     continue
                 }
-                let (head, number) = (try response.listHead(), pages.count)
+                let head = try response.listHead()
+                let number = pages.count
                 pages.append([])
                 decoders.addTask { (number, try response.decoded(ListPage<Item>.self).items.map(keeping)) }
                 running += 1

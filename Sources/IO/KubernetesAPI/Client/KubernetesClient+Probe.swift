@@ -41,7 +41,8 @@ extension KubernetesClient {
 
     private func dryRun(_ method: APIRequest.Method, _ path: String, _ body: JSONValue, as type: String) async throws -> APIResponse {
         var request = try APIRequest(target: "\(path)?dryRun=All")
-        (request.method, request.body) = (method, .init(type: type, bytes: try body.canonicalBytes()))
+        request.method = method
+        request.body = .init(type: type, bytes: try body.canonicalBytes())
         // A webhook may take 30 seconds to time out, and only then does the API server's response name it.
         return try await transport.exchange(request, within: limits.call * 3.5)
     }

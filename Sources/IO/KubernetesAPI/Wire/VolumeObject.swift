@@ -59,7 +59,10 @@ extension VolumeObject {
         var volume = BoundVolume(
             namespace: claim.namespace ?? "", claim: claim.name ?? "", nodes: reach.nodes(fitting: terms),
             isOfMachine: terms.contains { $0.expressions.contains(where: \.selectsMachines) })
-        if let hostFolder { (volume.followsHost, volume.folder) = (true, hostFolder) }
+        if let hostFolder {
+            volume.followsHost = true
+            volume.folder = hostFolder
+        }
         return volume
     }
 }

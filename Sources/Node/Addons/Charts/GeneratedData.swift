@@ -95,7 +95,8 @@ public struct GeneratedData {
                 if other != old || certificateNames(new) != certificateNames(old) { unfit[key] = Kind(new) }
             }
         }
-        let (used, usedKinds) = (Set(kept.values), Set(kept.keys.map(Kind.init)))
+        let used = Set(kept.values)
+        let usedKinds = Set(kept.keys.map(Kind.init))
         for (new, old) in kept where kept[new.base64Encoded] == nil { kept[new.base64Encoded] = old.base64Encoded }
         for (key, field) in fields {
             let lost = Set((previous.generated[key] ?? []).filter { !used.contains($0) }.map(Kind.init)).intersection(kinds)
@@ -126,7 +127,8 @@ public struct GeneratedData {
     }
 
     private func hasOtherInput(than previous: StoredObjects) -> Bool {
-        let (new, old) = (fresh.inputs, previous.inputs)
+        let new = fresh.inputs
+        let old = previous.inputs
         return new.request.values != old.request.values || new.source != old.source || new.settings.chart != old.settings.chart
             || new.settings.version != old.settings.version
     }

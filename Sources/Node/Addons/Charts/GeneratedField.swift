@@ -82,7 +82,8 @@ struct GeneratedField {
         func parts(_ first: String, _ second: String) -> [Part] {
             var pairs = [(first, second)]
             // A password with punctuation splits into other words each time, and then lines are compared instead.
-            let (left, right) = (words(first), words(second))
+            let left = words(first)
+            let right = words(second)
             let lines = [first, second].map { text in
                 text.split(separator: "\n", omittingEmptySubsequences: false).flatMap { [String($0), "\n"] }.dropLast()
             }
@@ -140,7 +141,9 @@ struct GeneratedField {
 
     /// Splits a text into words and what is between them. A PEM block is one word, and Base64 includes its padding.
     private static func words(_ text: String) -> [String] {
-        let (bytes, begin, end) = (Array(text.utf8), Array("-----BEGIN ".utf8), Array("-----END ".utf8))
+        let bytes = Array(text.utf8)
+        let begin = Array("-----BEGIN ".utf8)
+        let end = Array("-----END ".utf8)
         var words: [String] = []
         var start = 0
         while start < bytes.count {

@@ -4,7 +4,8 @@ extension JSONValue {
     /// Returns the paths of the scalars that differ from those of another version of the object.
     package func changedPaths(since old: JSONValue) -> Set<String> {
         guard self != old else { return [] }
-        let (left, right) = (old.leaves, leaves)
+        let left = old.leaves
+        let right = leaves
         return Set(left.keys).union(right.keys).filter { left[$0] != right[$0] }
     }
 

@@ -38,7 +38,8 @@ extension JSONValue {
 
     /// Returns the object with one member of its member `parent` replaced or removed.
     func setting(_ key: String, of parent: String, to value: JSONValue?) -> JSONValue {
-        var (outer, inner) = (members, self[parent]?.members ?? [:])
+        var outer = members
+        var inner = self[parent]?.members ?? [:]
         inner[key] = value
         outer[parent] = .object(inner)
         return .object(outer)

@@ -33,7 +33,8 @@ extension JSONValue {
         let texts = data.compactMapValues { $0.text?.base64Decoded.map(JSONValue.string) }
         let rest = data.filter { texts[$0.key] == nil }
         var result = members
-        (result["stringData"], result["data"]) = (.object(texts), rest.isEmpty ? nil : .object(rest))
+        result["stringData"] = .object(texts)
+        result["data"] = rest.isEmpty ? nil : .object(rest)
         return .object(result)
     }
 }

@@ -44,7 +44,9 @@ public actor ManifestRenderer {
         var result = try objects(in: output.first, for: request)
         if let (chart, text) = output.release {
             let definitions = try objects(in: text, for: request)
-            (result.chart, result.schemas, result.ignoredHooks) = (chart, definitions.schemas, [])
+            result.chart = chart
+            result.schemas = definitions.schemas
+            result.ignoredHooks = []
             result.chart?.definitions = definitions.outline
             // Helm renders the objects again, with the cluster's facts.
             result.outline = result.outline.map { $0.isDefinition ? $0 : AddonRecord.Reference($0).object }
@@ -53,7 +55,8 @@ public actor ManifestRenderer {
         }
         if let (text, gaps) = output.upgrade {
             let upgraded = text == output.first ? result.outline : (try? objects(in: text, for: request).outline) ?? []
-            let (hooks, differs) = (result.uninstallHooks, Self.differs(upgraded, from: result))
+            let hooks = result.uninstallHooks
+            let differs = Self.differs(upgraded, from: result)
             result.gaps = gaps
             result.gaps?.uninstallHooks = hooks
             result.gaps?.differsInUpgrades = differs
@@ -119,7 +122,9 @@ public actor ManifestRenderer {
         func applied(_ objects: [JSONValue]) -> [AddonRecord.Reference: JSONValue] {
             Dictionary(objects.filter { ChartHook($0)?.isFor(upgrade: true) != false }.map { (AddonRecord.Reference($0), $0) }) { $1 }
         }
-        let (first, second, third) = (applied(installed.outline), applied(installed.secondOutline), applied(upgraded))
+        let first = applied(installed.outline)
+        let second = applied(installed.secondOutline)
+        let third = applied(upgraded)
         return first.count != third.count
             || first.contains { key, object in
                 guard let again = second[key] else { return false }

@@ -27,7 +27,8 @@ extension StoredObjects {
         let own = Set(generated.values.joined())
         return !renderings.contains { old in
             guard old.hasWritten(key, of: live) else { return false }
-            let (new, before) = (inputs.settings, old.inputs.settings)
+            let new = inputs.settings
+            let before = old.inputs.settings
             let renewsCertificates = new.certificatesRevision ?? 0 > before.certificatesRevision ?? 0
             let lost = (old.generated[field] ?? []).filter { !own.contains($0) }.map(GeneratedData.Kind.init)
             return new.secretsRevision ?? 0 > before.secretsRevision ?? 0

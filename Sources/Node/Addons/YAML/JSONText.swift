@@ -45,7 +45,8 @@ public enum JSONText {
 
     private static func isJSON(_ text: String) -> Bool {
         let signs = text.utf8.lazy.filter { ![0x09, 0x0A, 0x0D, 0x20].contains($0) }.prefix(2)
-        let (first, second) = (signs.first, signs.dropFirst().first)
+        let first = signs.first
+        let second = signs.dropFirst().first
         return first == UInt8(ascii: "{") && (second == UInt8(ascii: "\"") || second == UInt8(ascii: "}"))
             || first == UInt8(ascii: "[") && second == UInt8(ascii: "{")
     }

@@ -78,7 +78,8 @@ public enum KubernetesScalar {
         let parts = plain.drop { $0 == "-" }.split(separator: ".")
         var digits = parts.joined()
         while digits.last == "0" { digits.removeLast() }
-        let (first, rest) = (digits.prefix(1), digits.dropFirst())
+        let first = digits.prefix(1)
+        let rest = digits.dropFirst()
         let exponent = parts[0].count - 1
         return "\(number < 0 ? "-" : "")\(first)\(rest.isEmpty ? "" : ".\(rest)")e+\(exponent < 10 ? "0" : "")\(exponent)"
     }

@@ -33,7 +33,10 @@ enum KubernetesText {
     static func pieces(_ text: String) -> [(text: String, line: Int)] {
         var pieces: [(text: String, line: Int)] = []
         let bytes = Array(text.utf8)
-        var (start, startLine, line, place) = (0, 1, 1, 0)
+        var start = 0
+        var startLine = 1
+        var line = 1
+        var place = 0
         while place < bytes.count {
             let end = endOfLine(at: place, in: bytes)
             let rest = bytes[place..<end].drop { $0 == UInt8(ascii: "-") }
@@ -41,9 +44,11 @@ enum KubernetesText {
             let next = rest.first { ![0x09, 0x0A, 0x0D, 0x20].contains($0) }
             if rest.startIndex == place + 3, next == nil || next == UInt8(ascii: "#") {
                 pieces.append((String(decoding: bytes[start..<place], as: UTF8.self), startLine))
-                (start, startLine) = (end, line + 1)
+                start = end
+                startLine = line + 1
             }
-            (place, line) = (end, line + 1)
+            place = end
+            line = line + 1
         }
         return pieces + [(String(decoding: bytes[start...], as: UTF8.self), startLine)]
     }
@@ -140,7 +145,8 @@ enum KubernetesText {
         private func scalar(_ scalar: Node.Scalar) throws(YAMLProblem) -> JSONValue {
             let text = scalar.string
             func refusal(_ message: String) -> YAMLProblem { YAMLProblem(message: message, line: scalar.mark?.line) }
-            let (written, standard) = (scalar.tag.rawValue, "tag:yaml.org,2002:")
+            let written = scalar.tag.rawValue
+            let standard = "tag:yaml.org,2002:"
             let tag = written.hasPrefix(standard) ? "!!\(written.dropFirst(standard.count))" : written
             // Quoted scalars have the `!!str` tag. An unknown tag also yields a string.
             guard ["", "!!int", "!!float", "!!bool", "!!null", "!!binary"].contains(tag) else { return .string(text) }

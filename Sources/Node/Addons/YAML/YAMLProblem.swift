@@ -59,7 +59,8 @@ extension YAMLProblem {
         let own = PastedCharacter(in: failed).map { (line: line, character: $0) }
         guard let pasted = own ?? PastedCharacter.before(line: line, of: lines) else { return self }
         var problem = self
-        (problem.line, problem.suggestion) = (pasted.line, pasted.character.advice)
+        problem.line = pasted.line
+        problem.suggestion = pasted.character.advice
         return problem
     }
 }

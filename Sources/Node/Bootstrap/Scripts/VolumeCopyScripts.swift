@@ -68,7 +68,9 @@ public struct VolumeCopyScripts: Sendable {
     private let state: ClusterState
 
     public init(volume name: String, path: String, in state: ClusterState) {
-        (self.name, self.path, self.state) = (name, path, state)
+        self.name = name
+        self.path = path
+        self.state = state
     }
 
     private var variables: String {

@@ -15,8 +15,12 @@ enum YAMLText {
     /// Builds the same nodes as `YAMLEncoder`, which creates a tag and a constructor per node and would dominate planning time. One shared
     /// tag per kind is safe, because a named tag is never mutated.
     private struct Nodes {
-        private let mapping: Yams.Tag, sequence: Yams.Tag, string: Yams.Tag
-        private let null: Yams.Tag, bool: Yams.Tag, int: Yams.Tag
+        private let mapping: Yams.Tag
+        private let sequence: Yams.Tag
+        private let string: Yams.Tag
+        private let null: Yams.Tag
+        private let bool: Yams.Tag
+        private let int: Yams.Tag
         /// The implicit tag, used to check whether a string would resolve to another type.
         private let open: Yams.Tag
         /// Every machine's files repeat the same quantities and durations.

@@ -55,7 +55,8 @@ struct SharedConfig: Sendable, Equatable {
             guard let first = line.first(where: { !$0.isWhitespace }), first != "#", first != ";" else { continue }
             if first == "[" {
                 section = Self.section(line, isConfig: isConfig)
-                (service, level) = (nil, nil)
+                service = nil
+                level = nil
                 continue
             }
             guard let section, let equals = line.firstIndex(of: "=") else { continue }

@@ -95,11 +95,15 @@ final class AWSClient: Sendable {
                 rate?.record(throttled: RetryTable.isThrottling(error), at: context.now())
                 if await fix(error, answer, signed: time, by: credentials, &fixed) { continue }
                 guard RetryTable.isTransient(error), !once || RetryTable.isThrottling(error) else { throw error }
-                (asked, timedOut, failure) = (Self.retryAfter(answer), false, error)
+                asked = Self.retryAfter(answer)
+                timedOut = false
+                failure = error
             } catch let error as TransportFailure {
                 rate?.record(throttled: false, at: context.now())
                 if once { throw error }
-                (asked, timedOut, failure) = (nil, error.isTimeout, error)
+                asked = nil
+                timedOut = error.isTimeout
+                failure = error
             }
             guard attempt < attempts, let price = retry.pay(timedOut: timedOut) else { throw failure }
             paid = price

@@ -51,7 +51,8 @@ extension HetznerCloudSpec: CloudSettings {
     public func immutableChange(since old: CloudSpec, network: NetworkRecord?) -> Reason? {
         guard let old = old.hetzner else { return nil }
         if old.cidr != cidr { return Reason("spec.cloud.hetzner.cidr", old: "\(old.cidr)", new: "\(cidr)") }
-        let (had, has) = (old.apiLoadBalancer == true, apiLoadBalancer == true)
+        let had = old.apiLoadBalancer == true
+        let has = apiLoadBalancer == true
         return had == has ? nil : Reason("spec.cloud.hetzner.apiLoadBalancer", old: "\(had)", new: "\(has)")
     }
 

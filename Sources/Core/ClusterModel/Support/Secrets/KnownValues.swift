@@ -53,7 +53,8 @@ public struct KnownValues: Sendable {
         var result: [UInt8] = []
         var position = 0
         for match in found {
-            let (start, end) = (collapsed.offsets[match.range.lowerBound], collapsed.offsets[match.range.upperBound - 1] + 1)
+            let start = collapsed.offsets[match.range.lowerBound]
+            let end = collapsed.offsets[match.range.upperBound - 1] + 1
             // Overlapping matches share one marker.
             if start >= position { result += bytes[position..<start] + Array(marker.utf8) }
             position = max(position, end)

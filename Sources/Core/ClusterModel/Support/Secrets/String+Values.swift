@@ -19,7 +19,8 @@ extension String {
     var withoutGoValues: String {
         var text = self
         for marker in ["Invalid value: ", "Unsupported value: ", "Duplicate value: ", "Not found: ", "map["] {
-            var (done, rest) = ("", text[...])
+            var done = ""
+            var rest = text[...]
             while let range = rest.range(of: marker) {
                 let start = marker == "map[" ? range.lowerBound : range.upperBound
                 done += rest[..<start] + SecretFilter.marker
@@ -34,11 +35,14 @@ extension String {
 extension Substring {
     /// The rest after a value as Go prints it: a quoted string, a word, or anything in brackets. Empty if the value was cut off.
     fileprivate var droppingGoValue: Substring {
-        var (depth, isQuoted, isEscaped) = (0, false, false)
+        var depth = 0
+        var isQuoted = false
+        var isEscaped = false
         for index in indices {
             let character = self[index]
             if isQuoted {
-                (isQuoted, isEscaped) = (isEscaped || character != "\"", !isEscaped && character == "\\")
+                isQuoted = isEscaped || character != "\""
+                isEscaped = !isEscaped && character == "\\"
             } else if character == "\"" {
                 isQuoted = true
             } else if "{[(".contains(character) {

@@ -8,7 +8,8 @@ public struct JSONStringLiteral: Sendable {
     public let isKey: Bool
 
     public static func all(in json: [UInt8]) -> [JSONStringLiteral] {
-        let (quote, backslash) = (UInt8(ascii: "\""), UInt8(ascii: "\\"))
+        let quote = UInt8(ascii: "\"")
+        let backslash = UInt8(ascii: "\\")
         var literals: [JSONStringLiteral] = []
         var start: Int?
         var index = 0

@@ -27,7 +27,9 @@ struct PullFirst {
     private var pulls: [String: Pull] = [:]
 
     init(_ wait: ApplicationWait, nodes: NodeWatch, machines: MachineLogin) {
-        (self.wait, self.nodes, self.machines) = (wait, nodes, machines)
+        self.wait = wait
+        self.nodes = nodes
+        self.machines = machines
     }
 
     func isDone(_ pod: PodObservation) -> Bool { pulls[pod.uid]?.pods.isEmpty == true }

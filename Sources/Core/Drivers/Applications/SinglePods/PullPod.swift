@@ -24,7 +24,8 @@ struct PullPod: Sendable {
     /// - Parameter copiesResources: whether it requests as much as the original. Otherwise it requests nothing, and fits on a full node.
     init(for original: JSONValue, on node: NodeObservation, number: Int, copiesResources: Bool) {
         self.node = node
-        let (metadata, spec) = (original["metadata"]?.members ?? [:], original["spec"]?.members ?? [:])
+        let metadata = original["metadata"]?.members ?? [:]
+        let spec = original["spec"]?.members ?? [:]
         let containers = ["initContainers", "containers"].flatMap { spec[$0]?.elements ?? [] }.map {
             Self.container(like: $0, copiesResources: copiesResources)
         }
@@ -64,7 +65,8 @@ struct PullPod: Sendable {
         var ids: [String: String] = [:]
         var isComplete = true
         for container in object["spec"]?["containers"]?.elements ?? [] {
-            let (image, status) = (container["image"]?.text ?? "", statuses.first { $0["name"] == container["name"] })
+            let image = container["image"]?.text ?? ""
+            let status = statuses.first { $0["name"] == container["name"] }
             if let id = status?["imageID"]?.text, !id.isEmpty {
                 ids[image] = id
             } else if let waiting = status?["state"]?["waiting"], let reason = waiting["reason"]?.text, Self.pullErrors.contains(reason) {

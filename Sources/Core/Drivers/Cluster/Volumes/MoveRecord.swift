@@ -28,7 +28,8 @@ package struct MoveRecord {
 
     /// Reads the node's record, which is empty if there is none.
     package init(of node: String, in cluster: any ClusterAccess) async throws {
-        (self.node, self.cluster) = (node, cluster)
+        self.node = node
+        self.cluster = cluster
         guard let text = try await cluster.get(object)?["data"]?["move"]?.text else { return }
         contents = try JSONDecoder().decode(Contents.self, from: Data(text.utf8))
         stored = contents
@@ -51,7 +52,8 @@ package struct MoveRecord {
         return volumes.filter { live[$0.name] == nil }.compactMap { volume in
             guard let claim = volume.folder.claim?.split(separator: "/").map(String.init), claim.count == 2 else { return nil }
             var bound = BoundVolume(namespace: claim[0], claim: claim[1], nodes: [owner(given: live)], isOfMachine: true)
-            (bound.followsHost, bound.folder) = (true, volume.folder)
+            bound.followsHost = true
+            bound.folder = volume.folder
             bound.folder?.node = owner(given: live)
             return bound
         }
@@ -71,7 +73,8 @@ package struct MoveRecord {
             contents.running.subtract(claims)
             contents.awaited.formUnion(claims)
         }
-        (contents.volumes, contents.destination) = ([], "")
+        contents.volumes = []
+        contents.destination = ""
         try await save()
     }
 

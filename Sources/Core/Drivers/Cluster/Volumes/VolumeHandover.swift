@@ -59,7 +59,11 @@ package struct VolumeHandover {
     /// Returns nil unless the machine is on an existing host.
     package init?(of name: String, state: ClusterState, cluster: any ClusterAccess, login: MachineLogin) {
         guard let machine = state.machines[name], let key = machine.hostIdentity else { return nil }
-        (self.machine, hostKey, self.state, self.cluster, self.login) = (machine, key, state, cluster, login)
+        self.machine = machine
+        hostKey = key
+        self.state = state
+        self.cluster = cluster
+        self.login = login
     }
 
     /// Records which host has the node's volumes. Call this before the node is deleted.
@@ -87,7 +91,8 @@ package struct VolumeHandover {
     /// - Parameter beforeReplacing: called before a volume's object is deleted.
     /// - Returns: whether it took any, and whether some are left because their data is missing.
     func adoptVolumes(context: StepContext, beforeReplacing: () async throws -> Void) async throws -> (tookAny: Bool, isWaiting: Bool) {
-        var (tookAny, isWaiting) = (false, false)
+        var tookAny = false
+        var isWaiting = false
         for var record in try await records() {
             if let text = record.data["replacing"]?.text,
                 let volume = HostVolume(try JSONDecoder().decode(JSONValue.self, from: Data(text.utf8)))
@@ -167,7 +172,8 @@ package struct VolumeHandover {
     }
 
     private func candidates(in record: Record) async throws -> [Candidate] {
-        let (former, empty) = (record.nodes.filter { state.machines[$0] == nil }, record.empty)
+        let former = record.nodes.filter { state.machines[$0] == nil }
+        let empty = record.empty
         let left = try await volumes().filter { volume in
             state.destination(of: volume.folder) == nil ? former.contains(volume.node) : isOwn(record) && isCopiedHere(volume)
         }

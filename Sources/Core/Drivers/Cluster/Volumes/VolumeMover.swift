@@ -60,7 +60,8 @@ struct VolumeMover: Sendable {
     private func handOver(_ move: VolumeMove, noting record: inout MoveRecord) async throws {
         let volumes = try await objects(of: move)
         context.progress("handing over \(TerminalText.listed(move.volumes.map(\.claim), atMost: 3)) to \(move.to)")
-        (record.contents.volumes, record.contents.destination) = (volumes.map(\.original), move.to)
+        record.contents.volumes = volumes.map(\.original)
+        record.contents.destination = move.to
         try await record.save()
         for volume in volumes { try await cluster.remove(volume) }
         // No pod can start without the objects, so this check is final.
@@ -113,7 +114,8 @@ struct VolumeMover: Sendable {
     }
 
     private func awaitPod(using claim: String) async throws {
-        let (start, namespace) = (context.run.now(), String(claim.prefix { $0 != "/" }))
+        let start = context.run.now()
+        let namespace = String(claim.prefix { $0 != "/" })
         @Sendable func pods() async throws -> [PodObservation] {
             try await cluster.pods(namespace: namespace).filter { $0.uses(anyOf: [claim]) && !$0.isEnding }
         }

@@ -57,7 +57,8 @@ struct BackupKey: Sendable {
         let key = SymmetricKey(data: bytes.prefix(32))
         var previous = Array(bytes.suffix(16))
         let temporary = try TemporaryFile()
-        var (hash, size) = (SHA256(), 0)
+        var hash = SHA256()
+        var size = 0
         for offset in stride(from: head.count, to: end, by: Self.chunk) {
             let part = try sealed.read(from: offset, count: min(Self.chunk, end - offset))
             let isLast = offset + part.count == end

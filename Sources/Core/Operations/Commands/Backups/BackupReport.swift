@@ -57,7 +57,8 @@ extension ObjectInventory {
         }
         let keys = Set(objects.keys).union(live.objects.keys).filter { unlisted[$0.kind] == nil && live.unlisted[$0.kind] == nil }
         for key in keys.sorted(by: { $0.name < $1.name }) {
-            let (old, new) = (objects[key], live.objects[key])
+            let old = objects[key]
+            let new = live.objects[key]
             if let old, let new, old.uid == new.uid {
                 if old != new, key != Self.rewrittenByDrill { add(key, to: \.reverted) }
                 continue

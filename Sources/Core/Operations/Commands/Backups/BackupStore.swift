@@ -116,7 +116,8 @@ struct BackupStore: Sendable {
             if resealed[old] == nil {
                 do {
                     let new = try await store.resealSecrets(old, cluster: cluster)
-                    (resealed[old], key) = (new.sealed, new.key.id)
+                    resealed[old] = new.sealed
+                    key = new.key.id
                 } catch let error as SlipwayError where [.refused, .notFound, .usage].contains(error.code) {
                     failures.append((record.id, error))
                 }

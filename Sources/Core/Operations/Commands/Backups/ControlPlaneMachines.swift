@@ -115,7 +115,8 @@ struct ControlPlaneMachines: Sendable {
                 return .failure(SlipwayError(wrapping: error, doing: "copying etcd's data").at(Address(.host, machine)))
             }
         }
-        var (snapshots, failures): ([Snapshot], [SlipwayError]) = ([], [])
+        var snapshots: [Snapshot] = []
+        var failures: [SlipwayError] = []
         for result in results {
             switch result {
             case .success(let snapshot): snapshots.append(snapshot)
@@ -137,7 +138,9 @@ struct ControlPlaneMachines: Sendable {
     /// Downloads a snapshot into a temporary file.
     func fetch(_ snapshot: String, from machine: String) async throws -> (temporary: TemporaryFile, file: AssetFile) {
         let temporary = try TemporaryFile()
-        var (hash, size, part) = (SHA256(), 0, 0)
+        var hash = SHA256()
+        var size = 0
+        var part = 0
         while true {
             let bytes = try await read(snapshot, part: part, size: BackupStore.partSize, on: machine)
             hash.update(data: bytes)

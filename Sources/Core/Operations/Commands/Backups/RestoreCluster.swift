@@ -201,7 +201,8 @@ public struct RestoreCluster: Sendable {
                 .notFound, doing: "looking for the backup", cause: "'\(path)' is neither the id of a backup nor a file that can be read",
                 hint: "list the backups: \(slipway: "get backups \(name)")")
         }
-        var (hash, size) = (SHA256(), 0)
+        var hash = SHA256()
+        var size = 0
         while let bytes = try handle.read(upToCount: 1 << 20), !bytes.isEmpty {
             hash.update(data: bytes)
             size += bytes.count

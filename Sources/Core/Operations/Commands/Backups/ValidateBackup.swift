@@ -44,7 +44,8 @@ public struct ValidateBackup: Sendable {
             let stored = try await objects(in: snapshot, id: id, of: name)
             return (stored, await live.result)
         }
-        var (current, notCompared): (ObjectInventory, String?) = (ObjectInventory(), nil)
+        var current = ObjectInventory()
+        var notCompared: String?
         switch live {
         case .success(let inventory): current = inventory
         case .failure(let error as CancellationError): throw error

@@ -43,7 +43,8 @@ public struct CreateCluster: Sendable {
         if existing?.isOnlyPlanned ?? true { try await context.checkCreatesNoTwin(named: wanted.name, planned: existing) }
         var filled = wanted
         let result: OperationResult? = try await context.locked(wanted.name, for: .create(isNew: true)) { session in
-            let (stored, previewed) = (await session.state?.desired, try await context.isOnlyPreviewed(await session.state))
+            let stored = await session.state?.desired
+            let previewed = try await context.isOnlyPreviewed(await session.state)
             if !isResolved {
                 filled = try await RunContext.waiting { try await resolved(wanted, stored: previewed ? nil : stored, yes: yes) }
             }

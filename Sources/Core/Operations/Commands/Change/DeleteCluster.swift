@@ -51,9 +51,8 @@ public struct DeleteCluster: Sendable {
                         error.hint = "\(correction)\(error.hint, after: " If not, ")"
                     }
                     if let stored, let uid {
-                        (error.cause, error.hint) = (
-                            "no cluster has the uid \(uid)", "the stored cluster has the uid \(stored.uid) and was left alone"
-                        )
+                        error.cause = "no cluster has the uid \(uid)"
+                        error.hint = "the stored cluster has the uid \(stored.uid) and was left alone"
                     }
                     throw error
                 }

@@ -26,7 +26,8 @@ struct ImageStore: Sendable {
         guard try await read(archive.sha256, { _ in }) == nil else { return }
         let file = try FileHandle(forReadingFrom: URL(filePath: archive.path))
         defer { try? file.close() }
-        var (hash, index) = (SHA256(), 0)
+        var hash = SHA256()
+        var index = 0
         while let bytes = try file.read(upToCount: Self.partSize), !bytes.isEmpty {
             hash.update(data: bytes)
             try await files.write(part(archive.sha256, index), [UInt8](bytes))
@@ -49,7 +50,9 @@ struct ImageStore: Sendable {
     /// Passes the parts to `take` in order.
     /// - Returns: the total size, or nil if the archive is missing or doesn't match its digest.
     private func read(_ digest: String, _ take: ([UInt8]) throws -> Void) async throws -> Int? {
-        var (hash, size, index) = (SHA256(), 0, 0)
+        var hash = SHA256()
+        var size = 0
+        var index = 0
         while let bytes = try await files.read(part(digest, index)) {
             guard !bytes.isEmpty else { return hash.finalize().hexadecimal == digest ? size : nil }
             hash.update(data: bytes)

@@ -9,14 +9,18 @@ struct ChangedLines {
 
     /// Returns `@@ line N` before each change, and then its lines, which begin with `-` or `+`.
     func between(_ old: String, _ new: String) -> [String] {
-        let (before, after) = (Self.lines(old), Self.lines(new))
+        let before = Self.lines(old)
+        let after = Self.lines(new)
         let (removed, added) = Self.changes(before, after)
-        let (shownBefore, shownAfter) = (Set(Self.lines(redactor.redact(old))), Set(Self.lines(redactor.redact(new))))
+        let shownBefore = Set(Self.lines(redactor.redact(old)))
+        let shownAfter = Set(Self.lines(redactor.redact(new)))
         var result: [String] = []
-        var (left, right) = (0, 0)
+        var left = 0
+        var right = 0
         while left < before.count || right < after.count {
             guard removed.contains(left) || added.contains(right) else {
-                (left, right) = (left + 1, right + 1)
+                left = left + 1
+                right = right + 1
                 continue
             }
             let heading = result.count
@@ -63,9 +67,11 @@ struct ChangedLines {
     private static func changes(_ before: [String], _ after: [String]) -> (removed: Set<Int>, added: Set<Int>) {
         let head = zip(before, after).prefix { $0.0 == $0.1 }.count
         let tail = zip(before[head...].reversed(), after[head...].reversed()).prefix { $0.0 == $0.1 }.count
-        let (old, new) = (head..<before.count - tail, head..<after.count - tail)
+        let old = head..<before.count - tail
+        let new = head..<after.count - tail
         guard old.count + new.count <= longestCompared else { return (Set(old), Set(new)) }
-        var (removed, added) = (Set<Int>(), Set<Int>())
+        var removed = Set<Int>()
+        var added = Set<Int>()
         for change in after[new].difference(from: before[old]) {
             switch change {
             case .remove(let offset, _, _): removed.insert(head + offset)

@@ -19,7 +19,8 @@ public struct SpecChange: Encodable, Sendable, Equatable {
 
     public static func all(from old: Cluster, to new: Cluster) throws -> [SpecChange] {
         var changes = SpecDiff.differences(old: old, new: new).map { SpecChange(field: $0.field, old: $0.old, new: $0.new) }
-        let (before, after) = (NodeText.all(in: old), NodeText.all(in: new))
+        let before = NodeText.all(in: old)
+        let after = NodeText.all(in: new)
         let paths = Set(before.keys).union(after.keys).filter { before[$0] != after[$0] }.sorted()
         guard !paths.isEmpty else { return changes }
         let redactor = try Redactor()

@@ -37,7 +37,8 @@ public struct ReadLogs: Sendable {
         }
         let clients = ClusterClients(try context.infrastructure(stored.place), secrets: secrets, run: context.run)
         var state = await located(stored, clients) { context.say("warning: trying the machines' recorded addresses: \($0.cause)") }
-        var (cursors, failures) = ([String: String](), [String: String]())
+        var cursors = [String: String]()
+        var failures = [String: String]()
         do {
             for round in 1... {
                 var entries: [JournalEntry] = []
@@ -47,7 +48,8 @@ public struct ReadLogs: Sendable {
                         if page.entries.count >= JournalQuery.limit {
                             context.say("\(machine) has more entries: showing its last \(JournalQuery.limit)")
                         }
-                        (cursors[machine], failures[machine]) = (page.cursor ?? cursors[machine], nil)
+                        cursors[machine] = page.cursor ?? cursors[machine]
+                        failures[machine] = nil
                         entries += page.entries
                     case .failure(let error):
                         if follows, failures[machine] == nil { context.say("can't read \(machine) for now: \(error.cause)") }

@@ -74,7 +74,8 @@ public struct MoveState: Sendable {
             var arriving = try await session.known()
             arriving.movingTo = nil
             var file = try await NotesFile(of: state.identity, in: context.store)
-            (file.notes.movedFrom, file.notes.movedAt) = (context.store.location, context.run.now())
+            file.notes.movedFrom = context.store.location
+            file.notes.movedAt = context.run.now()
             try await file.save(in: destination, holding: target)
             try await target.create(arriving)
         }

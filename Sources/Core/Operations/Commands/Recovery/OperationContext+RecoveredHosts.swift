@@ -4,7 +4,8 @@ extension OperationContext {
     /// Returns the stored spec with the file's logins, if the file that a recovery was given is older than the cluster's list of hosts.
     /// Applying it would wipe a working host, or bring back a removed one. Any other file is returned unchanged.
     func keepingRecoveredHosts(in file: Cluster, state: ClusterState) async throws -> Cluster {
-        let (listed, stored) = (file.spec.listedHosts, state.desired.spec.listedHosts)
+        let listed = file.spec.listedHosts
+        let stored = state.desired.spec.listedHosts
         guard file.spec.cloud.provider.traits.listsHosts, Set(listed.keys) != Set(stored.keys) else { return file }
         let seen = try await infrastructure(state.place(towards: file)).cloud.observe(state.identity)
         let machines = state.followingHosts(of: file.spec).machines

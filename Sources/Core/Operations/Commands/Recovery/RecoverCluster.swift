@@ -416,7 +416,8 @@ public struct RecoverCluster: Sendable {
     private func refuse(_ cluster: ClusterIdentity, _ survey: ControlPlaneSurvey, on cloud: any Cloud, spec: Cluster?, hasSecrets: Bool)
         throws
     {
-        let (seen, answers) = (survey.seen, survey.answers)
+        let seen = survey.seen
+        let answers = survey.answers
         let controlPlane = seen.machines.filter { $0.role == .controlPlane }
         let isInitialised = try NetworkMarks.etcd(seen.network?.tags ?? [:], of: cluster.name).isInitialised
         let isReached = answers.values.contains { if case .without = $0 { true } else { false } }

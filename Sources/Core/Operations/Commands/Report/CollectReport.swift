@@ -88,7 +88,8 @@ public struct CollectReport: Sendable {
                 let inspection = try await withTimeLimit(limits.validationTime, doing: "validating the cluster") {
                     try await ValidateCluster(context).inspect(state.name)
                 }
-                (observation, validation) = (inspection.observation, inspection.report)
+                observation = inspection.observation
+                validation = inspection.report
             } else {
                 // The cloud can still tell which machines are running.
                 observation = try await withTimeLimit(limits.validationTime, doing: "listing the machines") {

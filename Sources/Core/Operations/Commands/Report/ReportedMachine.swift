@@ -44,7 +44,8 @@ extension ReportedMachine {
     private static func problemsByName(in validation: ValidationReport) -> [String: [String]] {
         var causes: [String: [String]] = [:]
         for problem in validation.conditions.flatMap(\.problems) {
-            let (name, cause) = (problem.address.machine, problem.address.unit.map { "\($0): \(problem.cause)" } ?? problem.cause)
+            let name = problem.address.machine
+            let cause = problem.address.unit.map { "\($0): \(problem.cause)" } ?? problem.cause
             if !causes[name, default: []].contains(cause) { causes[name, default: []].append(cause) }
         }
         return causes

@@ -77,7 +77,8 @@ struct APIProber: Sendable {
         let explained = try await all.prefix(10).concurrentMap(atOnce: 2) { namespace in
             var namespace = namespace
             for resource in namespace.resources.prefix(4) {
-                let (plural, group) = (resource.prefix { $0 != "." }, String(resource.drop { $0 != "." }.dropFirst()))
+                let plural = resource.prefix { $0 != "." }
+                let group = String(resource.drop { $0 != "." }.dropFirst())
                 // Without the objects, the warning has the namespace's own status.
                 guard let root = try? await access.root(of: group),
                     let objects = try? await access.metadata(at: "\(root)/namespaces/\(namespace.name)/\(plural)")

@@ -59,7 +59,10 @@ public struct CheckSetup: Sendable {
         let traits = cluster.spec.cloud.provider.traits
         var advised = cluster
         // A sample's addresses are placeholders, which the user hasn't chosen.
-        if isSample { (advised.spec.access.api, advised.spec.access.ssh) = ([], []) }
+        if isSample {
+            advised.spec.access.api = []
+            advised.spec.access.ssh = []
+        }
         var warnings: [String] = []
         let result = try await check("cloud") {
             let cloud = try context.infrastructure(state?.place(towards: cluster) ?? cluster.spec.place).cloud

@@ -118,7 +118,8 @@ struct DeepCheck: Sendable {
         }
         // In a ring, each pod is both a server and a client.
         let traffic = try await Array(running.indices).concurrentMap { [running] position in
-            let (server, next) = (running[position], running[(position + 1) % running.count].pod)
+            let server = running[position]
+            let next = running[(position + 1) % running.count].pod
             return try await testTraffic(to: server.pod, index: server.index, from: next.node == server.pod.node ? nil : next, objects)
         }
         return problems + traffic.compactMap(\.self)

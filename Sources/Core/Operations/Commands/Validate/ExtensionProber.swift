@@ -20,9 +20,12 @@ struct ExtensionProber: Sendable {
             let (failures, slow, untested) = try await dryRuns(of: live, after: errors)
             let resources = try await unreadable.value
             return { api in
-                (api.webhooks, api.deadWebhooks, api.unreadableResources) = (webhooks, dead, resources)
+                api.webhooks = webhooks
+                api.deadWebhooks = dead
+                api.unreadableResources = resources
                 api.webhookFailures.merge(failures) { $1 }
-                (api.slowWebhooks, api.untestedWebhooks) = (slow, untested)
+                api.slowWebhooks = slow
+                api.untestedWebhooks = untested
             }
         }
     }
@@ -91,7 +94,8 @@ struct ExtensionProber: Sendable {
 
     /// Returns no path for a resource that is no longer served.
     private func listPaths(of name: String, inAllVersions: Bool) async throws -> [String] {
-        let (plural, group) = (name.prefix { $0 != "." }, String(name.drop { $0 != "." }.dropFirst()))
+        let plural = name.prefix { $0 != "." }
+        let group = String(name.drop { $0 != "." }.dropFirst())
         guard inAllVersions else { return try await access.root(of: group).map { ["\($0)/\(plural)"] } ?? [] }
         let definition = try await access.get(path: "/apis/apiextensions.k8s.io/v1/customresourcedefinitions/\(name)")
         return (definition?["spec"]?["versions"]?.elements ?? []).filter { $0["served"] == true }.compactMap { $0["name"]?.text }

@@ -166,7 +166,8 @@ public struct ValidateCluster: Sendable {
         let start = context.run.now()
         while true {
             let inspection = try await inspect(name, spec: spec)
-            let (report, provider) = (inspection.report, inspection.state.desired.spec.cloud.provider)
+            let report = inspection.report
+            let provider = inspection.state.desired.spec.cloud.provider
             rounds = report.isHealthy ? rounds + 1 : 0
             let elapsed = context.run.now().timeIntervalSince(start)
             if report.isHealthy ? rounds >= count : elapsed >= timeout / .seconds(1) { return report }

@@ -68,7 +68,8 @@ struct WebhookSamples: Sendable {
     {
         for object in list["items"]?.elements ?? [] {
             let metadata = object["metadata"]?.members ?? [:]
-            let (namespace, labels) = (metadata["namespace"]?.text, metadata["labels"]?.members.compactMapValues(\.text) ?? [:])
+            let namespace = metadata["namespace"]?.text
+            let labels = metadata["labels"]?.members.compactMapValues(\.text) ?? [:]
             guard let name = metadata["name"]?.text, name.wholeMatch(of: /[a-z0-9.:-]+/) != nil else { continue }
             func reaches(_ operation: AdmissionRequest.Operation) -> Bool {
                 webhook.intercepts(AdmissionRequest(operation, resource, of: group, in: namespace, labels: labels), namespaces: namespaces)

@@ -70,13 +70,17 @@ extension LossAnalysis {
         for preemption in outcome.preemptions {
             for victim in preemption.victims where listed.insert(victim).inserted {
                 var fate = Fate(pod: victim, outcome: .moves, seconds: seconds[preemption.pod] ?? 0, preemptor: preemption.pod)
-                if !pods[victim].isMovable { (fate.outcome, fate.cause) = (pods[victim].controller == nil ? .lost : .pending, .displaced) }
+                if !pods[victim].isMovable {
+                    fate.outcome = pods[victim].controller == nil ? .lost : .pending
+                    fate.cause = .displaced
+                }
                 fates.append(fate)
             }
         }
         for index in fates.indices {
             guard let obstacle = outcome.obstacles[fates[index].pod] else { continue }
-            (fates[index].outcome, fates[index].cause) = (.pending, .unschedulable(obstacle))
+            fates[index].outcome = .pending
+            fates[index].cause = .unschedulable(obstacle)
         }
         return fates
     }
@@ -112,7 +116,8 @@ extension LossAnalysis {
 
     /// Returns by node the pods that this one might displace for something other than processors and memory.
     private func rivals(of number: Int) -> [[Int]] {
-        let (pod, rules) = (pods[number], pods[number].traits?.rules ?? SchedulingRules())
+        let pod = pods[number]
+        let rules = pods[number].traits?.rules ?? SchedulingRules()
         let avoided = (rules.antiAffinity + rules.spread.map(\.term)).flatMap { index.matching($0.selector, in: $0.namespaces) }
         let competing = podsWithRules.filter { other in
             guard let own = pods[other].traits?.rules else { return false }
@@ -127,7 +132,8 @@ extension LossAnalysis {
 extension LossForecast.Finding {
     fileprivate func uncertain(dependingOn rules: [String]) -> Self {
         var finding = self
-        (finding.isOutage, finding.dependsOn) = (false, rules)
+        finding.isOutage = false
+        finding.dependsOn = rules
         return finding
     }
 }

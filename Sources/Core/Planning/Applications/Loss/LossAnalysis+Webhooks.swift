@@ -16,10 +16,12 @@ extension LossAnalysis {
         func returns(_ pod: Int) -> Bool { outcomes[pod] == .moves && !stuck.contains { blocks($0.entry, pod) } }
         while let free = stuck.firstIndex(where: { $0.pods.contains(where: returns) }) { stuck.remove(at: free) }
 
-        var (fates, blocking) = (fates, Set<String>())
+        var fates = fates
+        var blocking = Set<String>()
         for index in fates.indices where fates[index].outcome == .moves {
             guard let name = stuck.first(where: { blocks($0.entry, fates[index].pod) })?.entry.webhook.name else { continue }
-            (fates[index].outcome, fates[index].cause) = (.waits, .webhook(name))
+            fates[index].outcome = .waits
+            fates[index].cause = .webhook(name)
             blocking.insert(name)
         }
         // A webhook that is down already is no effect of the loss.

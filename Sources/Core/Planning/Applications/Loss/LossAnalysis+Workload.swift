@@ -74,20 +74,24 @@ extension LossAnalysis {
                 if pod.isMirror || kind == "DaemonSet" {
                     fate.outcome = .endsWithNode
                 } else if kind == nil {
-                    (fate.outcome, fate.cause) = (.lost, .noController)
+                    fate.outcome = .lost
+                    fate.cause = .noController
                 } else if !hasAPI {
                     fate.cause = .noAPI
                 } else if delay == nil || toleration == nil {
                     fate.cause = delay == nil ? .evictionsPaused : .toleration
                 } else if let job = pod.job, let cause = jobCauses[job] {
-                    (fate.outcome, fate.cause) = (cause == .backoffLimit ? .lost : .waits, cause)
+                    fate.outcome = cause == .backoffLimit ? .lost : .waits
+                    fate.cause = cause
                 } else if !Self.replacingKinds.contains(kind ?? "") {
                     fate.cause = isStranded ? .strandedVolume : kind == "StatefulSet" ? .identity : .operatorOwned
                     if kind != "StatefulSet" { result.doubts[number] = ["how an operator replaces its pods"] }
                 } else if let application = pod.application, templateNodes[application] == nodes[node].name {
-                    (fate.outcome, fate.cause) = (.pending, .namedNode)
+                    fate.outcome = .pending
+                    fate.cause = .namedNode
                 } else if isStranded {
-                    (fate.outcome, fate.cause) = (.pending, .strandedVolume)
+                    fate.outcome = .pending
+                    fate.cause = .strandedVolume
                 } else {
                     // A volume that is tied to a zone is a disk, and stays attached for as long as the old pod is terminating.
                     fate.outcome = reaches.isEmpty ? .moves : .pending
@@ -155,7 +159,8 @@ extension LossAnalysis {
             if let application = pods[number].application { ready[application, default: []].append(number) }
         }
         return ready.filter { application, lost in
-            let (before, quorum) = (serving[application] ?? 0, needs[application]?.quorum ?? 1)
+            let before = serving[application] ?? 0
+            let quorum = needs[application]?.quorum ?? 1
             // An application that runs without its quorum doesn't depend on one.
             return before - lost.count < (before >= quorum ? quorum : 1)
         }.mapValues { numbers in numbers.map { pods[$0] } }

@@ -16,7 +16,8 @@ public struct ConsentedLosses {
     private let evicted: [PodObservation]
 
     public init(of plan: Plan, seen: Observation) {
-        (self.plan, self.seen) = (plan, seen)
+        self.plan = plan
+        self.seen = seen
         let drained = plan.targets(of: .drainNode).union(plan.limits.map { $0.drains + $0.deletes } ?? [])
         let changes = plan.nodeChanges(of: seen.cluster.nodes)
         let lenient = DrainOptions(deletesEmptyDirData: true, deletesUnmanagedPods: true)
@@ -53,7 +54,8 @@ public struct ConsentedLosses {
             }
         case .deleteVolumes:
             deletedVolumes.map { volume in
-                let (claim, nodes) = ("\(volume.namespace)/\(volume.claim)", volume.nodes.joined(separator: ", "))
+                let claim = "\(volume.namespace)/\(volume.claim)"
+                let nodes = volume.nodes.joined(separator: ", ")
                 return Loss(subject: claim, explanation: "the volume of claim \(claim) is on the disk of \(nodes)")
             }
         // The plan's steps or limits name these objects, and `apply` checks those separately.

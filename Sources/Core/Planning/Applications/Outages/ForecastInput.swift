@@ -24,7 +24,11 @@ public struct ForecastInput: Sendable {
 
     /// - Parameter spec: the spec that the plan leads to.
     public init(_ plan: Plan, seen: Observation, state: ClusterState, spec: ClusterSpec, drain: DrainOverrides) {
-        (self.plan, self.seen, self.state, self.spec, self.drain) = (plan, seen, state, spec, drain)
+        self.plan = plan
+        self.seen = seen
+        self.state = state
+        self.spec = spec
+        self.drain = drain
     }
 
     /// The instance types that the plan moves pods to, and that no node of the pool has yet.

@@ -51,9 +51,9 @@ public struct KubeletAdmission: Sendable {
         func quantities(_ field: String) -> [String: String] {
             (settings[field]?.members ?? [:]).compactMapValues { $0.text ?? $0.number.map(String.init) }
         }
-        let (kube, system, threshold) = (
-            quantities("kubeReserved"), quantities("systemReserved"), quantities("evictionHard")["memory.available"]
-        )
+        let kube = quantities("kubeReserved")
+        let system = quantities("systemReserved")
+        let threshold = quantities("evictionHard")["memory.available"]
         guard !kube.isEmpty || !system.isEmpty || threshold != nil, let all = size ?? node.capacity else { return nil }
         var eviction = ComputeResources(quantities: ["memory": threshold ?? ""], base: NodeReservation.evictionThreshold)
         if let threshold, threshold.hasSuffix("%"), let percent = Double(threshold.dropLast()), (0..<100).contains(percent) {

@@ -72,8 +72,15 @@ public struct OutageForecast {
     }
 
     private init(_ input: ForecastInput) {
-        let (plan, seen, state, drain) = (input.plan, input.seen, input.state, input.drain)
-        (self.plan, self.state, self.spec, self.drain, self.exempt) = (plan, state, input.spec, drain, input.exempt)
+        let plan = input.plan
+        let seen = input.seen
+        let state = input.state
+        let drain = input.drain
+        self.plan = plan
+        self.state = state
+        self.spec = input.spec
+        self.drain = drain
+        self.exempt = input.exempt
         pinned = input.pinned
         singlePods = SinglePodForecast(input)
         needs = input.availabilities

@@ -15,11 +15,13 @@ public struct ResizedPool: Sendable {
         let current = input.seen.cluster.nodes.map { node in
             Destinations.Node(model: node, place: node.name, isOpen: node.takesPods, machine: input.state.machines[node.name]?.design)
         }
-        let (old, new) = (Dictionary(grouping: current, by: \.machine?.pool), Dictionary(grouping: destinations.nodes, by: \.machine?.pool))
+        let old = Dictionary(grouping: current, by: \.machine?.pool)
+        let new = Dictionary(grouping: destinations.nodes, by: \.machine?.pool)
         let pods = Dictionary(grouping: input.pods.filter { !$0.isPlaceholder }) { input.state.machines[$0.node ?? ""]?.pool }
         let changed = Set(drained.map(\.pool)).sorted()
         // The pods of removed pools move to the new one, if there is exactly one.
-        let (removed, added) = (changed.filter { new[$0] == nil }, new.keys.filter { old[$0] == nil }.compactMap(\.self))
+        let removed = changed.filter { new[$0] == nil }
+        let added = new.keys.filter { old[$0] == nil }.compactMap(\.self)
         var sources = changed.filter { new[$0] != nil }.map { (pool: $0, former: [$0]) }
         if added.count == 1, !removed.isEmpty { sources.append((added[0], removed)) }
         return sources.compactMap { pool, former in
@@ -41,7 +43,8 @@ public struct ResizedPool: Sendable {
                 requested: nodes.reduce(moving) { sum, _ in sum + daemons },
                 allocatable: known.count == nodes.count ? known.reduce(.zero, +) : nil)
         }
-        (before, after) = (old.compactMap(\.machine), new.compactMap(\.machine))
+        before = old.compactMap(\.machine)
+        after = new.compactMap(\.machine)
         usage = PoolUsage(pool: pool, before: size(of: old), after: size(of: new), podsWithoutRequests: pods.count { $0.requests == .zero })
         if usage.after.allocatable == nil, moving != .zero {
             warnings.append("pool \(pool): Slipway can't tell whether the pods fit, because the size of a machine is unknown")

@@ -291,7 +291,8 @@ extension Planner {
         let exhausted = workload.budgets.filter { $0.disruptionsAllowed == 0 }
         let drains = plan.drainsOfReadyNodes(in: seen)
         guard !exhausted.isEmpty, !drains.isEmpty else { return [] }
-        let (index, startsFirst) = (PodIndex(workload.pods), Set(plan.startsFirst ?? []))
+        let index = PodIndex(workload.pods)
+        let startsFirst = Set(plan.startsFirst ?? [])
         return exhausted.flatMap { budget -> [Advice] in
             let covered = index.matching(budget.selector, in: [budget.namespace]).map { workload.pods[$0] }
                 .filter { !$0.isFinished && $0.application.map(startsFirst.contains) != true }

@@ -13,7 +13,9 @@ struct RoomForecast {
 
     /// - Parameter ignored: applications whose outage has another cause than room.
     init(_ input: ForecastInput, destinations: Destinations, ignoring ignored: Set<Application>) {
-        (self.input, self.destinations, self.ignored) = (input, destinations, ignored)
+        self.input = input
+        self.destinations = destinations
+        self.ignored = ignored
         layout = RollLayout(input, destinations: destinations, ignoring: ignored)
         findings = DrainRehearsal.findings(in: layout, input: input)
     }
@@ -141,7 +143,9 @@ struct RoomForecast {
             var larger = destinations
             larger.nodes += (0..<count).map { number in
                 var node = members[number % members.count]
-                (node.place, node.isNew, node.isOpen) = ("\(pool)/\(number)", true, true)
+                node.place = "\(pool)/\(number)"
+                node.isNew = true
+                node.isOpen = true
                 node.model.name = node.place
                 node.model.labels[Destinations.hostnameLabel] = node.place
                 return node

@@ -83,7 +83,8 @@ struct Destinations {
             nodes[index].machine = machine
             // Each host has a size of its own.
             guard node.isNew || changed[machine.name] != nil, machine.host == nil else { continue }
-            let (sample, hardware) = (samples[machine.pool]?[machine.instanceType], input.hardware[machine.instanceType])
+            let sample = samples[machine.pool]?[machine.instanceType]
+            let hardware = input.hardware[machine.instanceType]
             let settings = KubeletAdmission(of: machine, in: input.spec)
             let nominal = hardware?.type.allocatable(machine.role, sharesHost: input.spec.cloud.provider.traits.sharesHost)
             var model = node.model

@@ -66,7 +66,9 @@ struct DrainRehearsal {
     }
 
     private mutating func play(_ luck: Rescheduler.Luck, _ order: PoolOrder) {
-        (scenario, waiting, self.luck) = (Rescheduler.Scenario(), [:], luck)
+        scenario = Rescheduler.Scenario()
+        waiting = [:]
+        self.luck = luck
         scenario.packs = luck.packs
         queued = Array(layout.pods.indices.filter { layout.places[$0] == nil }.prefix(Self.failureLimit))
         let later = Set(layout.turns.flatMap { [$0.surge, $0.successor] }.compactMap(\.self))

@@ -121,7 +121,8 @@ struct Neighbors {
             guard let domain = domains.ofNode[node] else { continue }
             func missing(_ status: Rescheduler.NodeStatus) -> Int { status == .absent || status == .closed && domains.honorsTaints ? 1 : 0 }
             let before = changes.missing[domains.scope]?[domain] ?? 0
-            let (after, size) = (before + missing(new) - missing(old), domains.sizes[domain])
+            let after = before + missing(new) - missing(old)
+            let size = domains.sizes[domain]
             changes.missing[domains.scope, default: [:]][domain] = after
             changes.vanished[domains.scope, default: 0] += (after == size ? 1 : 0) - (before == size ? 1 : 0)
         }

@@ -173,13 +173,19 @@ struct Rescheduler {
     func order(_ pod: Int, luck: Luck?) -> (follows: Int, rank: Int, memory: Int, cpu: Int, pod: Int) {
         var key = order(pod)
         guard let luck else { return key }
-        if luck.placesLargeFirst { (key.memory, key.cpu) = (-key.memory, -key.cpu) } else { key.rank = -key.rank }
+        if luck.placesLargeFirst {
+            key.memory = -key.memory
+            key.cpu = -key.cpu
+        } else {
+            key.rank = -key.rank
+        }
         return key
     }
 
     /// Pods that follow others come last. The real order within a priority is chance, and small pods first is the unlucky one.
     private func order(_ pod: Int) -> (follows: Int, rank: Int, memory: Int, cpu: Int, pod: Int) {
-        let (rules, requests) = (pods[pod].traits?.rules, pods[pod].requests)
+        let rules = pods[pod].traits?.rules
+        let requests = pods[pod].requests
         return (rules?.affinity.isEmpty == false ? 1 : 0, -pods[pod].priority, requests.memory, requests.milliCPUs, pod)
     }
 
@@ -242,7 +248,8 @@ struct Rescheduler {
         scenario.turn += Self.sampleSize
         for (number, zone) in zip((-newest.count)..., newest + (onlyOnNewest ? [] : withRoom))
         where scenario.fullZones[shape]?.contains(number) != true {
-            var (suitable, isFull) = (0, true)
+            var suitable = 0
+            var isFull = true
             for offset in zone.indices {
                 // Half of a large roll's nodes are absent at any time, and passing them all for each pod would be quadratic.
                 if best != nil, !newest.isEmpty, offset == 4 * Self.sampleSize {

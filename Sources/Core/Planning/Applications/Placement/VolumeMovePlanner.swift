@@ -78,7 +78,8 @@ public struct VolumeMovePlanner {
     }
 
     private func predecessors(of step: Step) -> Set<String> {
-        var (found, open) = (Set<String>(), step.after)
+        var found = Set<String>()
+        var open = step.after
         while let id = open.popLast() {
             if found.insert(id).inserted { open += steps[id]?.after ?? [] }
         }
@@ -91,7 +92,8 @@ public struct VolumeMovePlanner {
             let admission = Step.id(Address(.node, node.model.name), .admitNode)
             return machines[node.model.name] != nil && (!node.isNew && node.model.isServing || finished.contains(admission))
         }
-        let (successor, pool) = (successor(of: source), machines[source]?.pool)
+        let successor = successor(of: source)
+        let pool = machines[source]?.pool
         let counts = Dictionary(volumes.filter(\.isOfMachine).flatMap(\.nodes).map { ($0, 1) }, uniquingKeysWith: +)
         func rank(_ name: String) -> (Int, Int, String) {
             (name == successor ? 0 : machines[name]?.pool == pool ? 1 : 2, counts[name] ?? 0, name)
@@ -144,7 +146,8 @@ public struct VolumeMovePlanner {
             }
         }
         for other in volumes.filter({ $0.nodes == [node.name] }).compactMap(\.folder) {
-            let (inner, outer) = (other.path + "/", group.volumes.map { $0.path + "/" })
+            let inner = other.path + "/"
+            let outer = group.volumes.map { $0.path + "/" }
             if outer.contains(where: { $0.hasPrefix(inner) || inner.hasPrefix($0) }) {
                 return "\(other.title) has \(TerminalText.clean(other.path)) on \(node.name)"
             }

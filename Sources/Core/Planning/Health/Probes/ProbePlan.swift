@@ -41,7 +41,8 @@ public enum ProbePlan {
             probe.floatingAddress = floatingAddress
             // Only existing hosts can outlive their machines.
             if machine.role == .controlPlane, !controlPlane.isEmpty, let name = spec.cloud.hosts?.dnsName {
-                (probe.apiName, probe.controlPlane) = (name, controlPlane)
+                probe.apiName = name
+                probe.controlPlane = controlPlane
             }
             defer { probes[machine.name] = probe }
             guard networked.contains(machine.name) else { continue }

@@ -10,7 +10,8 @@ extension ProbeRules {
         guard let (machine, unit) = unit(behind: problem) else { return problem.remedy }
         let dropIns = (probes.machines[machine]?.result.dropIns ?? []).filter { $0.unit == unit }
         guard !dropIns.isEmpty else { return problem.remedy }
-        let (listed, manual) = (dropIns.filter(\.isFromSpec).map(\.path), dropIns.filter { !$0.isFromSpec }.map(\.path))
+        let listed = dropIns.filter(\.isFromSpec).map(\.path)
+        let manual = dropIns.filter { !$0.isFromSpec }.map(\.path)
         var steps: [Advice] = []
         if !listed.isEmpty {
             steps.append(

@@ -12,7 +12,8 @@ extension ProbeRules {
     /// Nodes with other problems aren't tested, so the summary says how many were, and names one of the rest.
     var trafficSummary: String {
         let all = state.machines.values.filter(\.isNode).map(\.name)
-        let (reached, failures) = (probes.api?.reachedKubelets ?? [], probes.api?.kubeletFailures ?? [:])
+        let reached = probes.api?.reachedKubelets ?? []
+        let failures = probes.api?.kubeletFailures ?? [:]
         let skipped = all.filter { !reached.contains($0) && failures[$0] == nil }
         let count = "\(reached.count) of \(all.count)"
         guard let first = skipped.min() else { return "pods, Services and \(count) kubelets are reachable" }
@@ -113,7 +114,8 @@ extension ProbeRules {
 
     /// Returns the remedy for pod traffic that is lost between two machines. It names a firewall only if something points to one.
     private func remedy(for reach: MachineProbe.Result.Reach, on machine: String, peer: String) -> Advice {
-        let (cloud, ends) = (state.desired.spec.cloud, [machine, peer])
+        let cloud = state.desired.spec.cloud
+        let ends = [machine, peer]
         switch reach {
         case .largePackets: return "compare the MTUs of its links with the network's: \(ssh(machine, "ip link"))"
         case .noTCP: return "pings arrive, so allow TCP between pods too; \(firewallAdvice(on: ends))"
@@ -149,7 +151,8 @@ extension ProbeRules {
 
     /// Blames the firewall only if kubelet runs steadily and the connection itself fails.
     private func unreachableKubelet(on node: String, cause: String) -> Problem {
-        let (result, kubelet) = (probes.machines[node]?.result, NodeService.kubelet.rawValue)
+        let result = probes.machines[node]?.result
+        let kubelet = NodeService.kubelet.rawValue
         let address = Address(.node, node)
         if let count = result?.restarting[kubelet] {
             return Problem(address, "its kubelet keeps restarting (\(count) times)", readLog(of: kubelet, on: node))

@@ -203,7 +203,8 @@ public struct ProbeRules: Sendable {
         guard let reference = probes.referenceOffset(in: state) else { return [] }
         return probes.machines.sorted { $0.key < $1.key }.compactMap { machine, probe in
             guard let offset = probe.clockOffset else { return nil }
-            let (ahead, behind) = (offset.lowerBound - reference.upperBound, reference.lowerBound - offset.upperBound)
+            let ahead = offset.lowerBound - reference.upperBound
+            let behind = reference.lowerBound - offset.upperBound
             guard max(ahead, behind) > Self.clockTolerance else { return nil }
             return Problem(
                 Address(.host, machine),

@@ -63,7 +63,8 @@ struct APIStage {
     }
 
     private func waitForAPI(after prepared: StepsByMachine) -> [String] {
-        let (controlPlane, isReady) = (fleet.controlPlane, fleet.input.observation.cluster.api.status == .ready)
+        let controlPlane = fleet.controlPlane
+        let isReady = fleet.input.observation.cluster.api.status == .ready
         let quorum = EtcdQuorum(voters: controlPlane.count)
         // An unreachable node only blocks the nodes that are changed after it, because the others still serve the API.
         let isBlocked = controlPlane.contains(where: fleet.isSilent)
@@ -81,7 +82,8 @@ struct APIStage {
     }
 
     private func applyManifests(after: [String]) -> [String] {
-        let (old, new) = (fleet.input.observation.cluster.manifestsDigest, fleet.input.content.manifestsDigest)
+        let old = fleet.input.observation.cluster.manifestsDigest
+        let new = fleet.input.content.manifestsDigest
         guard old != new else { return [] }
         let reason = Reason("roles and bindings", old: old?.abbreviated, new: new.abbreviated)
         return [builder.add(Address(.manifests, fleet.name), .cluster(.applyManifests(digest: new)), after: after, reason: reason)]

@@ -100,7 +100,8 @@ struct AddonStage {
 
     /// Sorts items so that each follows its dependencies. A cycle is broken at the first remaining item.
     private static func inOrder<Item: Equatable>(_ items: [Item], behind others: (Item) -> [Item]) -> [Item] {
-        var (waiting, order) = (items, [Item]())
+        var waiting = items
+        var order = [Item]()
         while !waiting.isEmpty {
             let next = waiting.firstIndex { item in !others(item).contains { waiting.contains($0) } } ?? 0
             order.append(waiting.remove(at: next))

@@ -47,7 +47,8 @@ struct ControlPlaneRemoval {
 
     @discardableResult
     private func delete(_ machine: Retirement, after: [String]) -> String {
-        let (name, reason) = (machine.entry.name, machine.reason)
+        let name = machine.entry.name
+        let reason = machine.reason
         let stopped: [String] =
             switch machine.method {
             case .drain: [builder.stopKubelet(of: machine, after: after)]

@@ -76,7 +76,8 @@ struct Delivery {
 extension Reason {
     /// Creates a reason that names only the components whose versions differ.
     fileprivate init(binaries old: [String], changingTo new: [String]) {
-        let (removed, added) = (old.filter { !new.contains($0) }, new.filter { !old.contains($0) })
+        let removed = old.filter { !new.contains($0) }
+        let added = new.filter { !old.contains($0) }
         self.init(
             "binaries", old: removed.isEmpty ? nil : removed.joined(separator: ", "),
             new: added.isEmpty ? nil : added.joined(separator: ", "))

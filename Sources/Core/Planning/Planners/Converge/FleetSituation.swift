@@ -32,7 +32,9 @@ final class FleetSituation {
         guard let version = spec.kubernetesVersion else {
             throw SlipwayError(.bug, doing: "planning", cause: "the Kubernetes version was not resolved")
         }
-        (self.input, self.spec, self.version) = (input, spec, version)
+        self.input = input
+        self.spec = spec
+        self.version = version
         let machines = fleet.machines.map { MachineSituation($0, input: input) }
         controlPlane = machines.filter { $0.design.role == .controlPlane }
         workers = machines.filter { $0.design.role == .worker && !$0.isSilentWorker && !input.unrepaired.contains($0.design.name) }

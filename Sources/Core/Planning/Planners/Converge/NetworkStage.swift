@@ -28,7 +28,8 @@ struct NetworkStage {
 
     private func planNetwork(after: [String]) throws -> [String] {
         let spec = fleet.input.state.networkSpec(fleet.spec)
-        let (known, observed) = (fleet.input.state.network, fleet.input.observation.cloud.network)
+        let known = fleet.input.state.network
+        let observed = fleet.input.observation.cloud.network
         let differences =
             try spec.networkParts().map {
                 NetworkDifference.reasons(on: spec.cloud.provider, desired: $0, observed: observed?.parts ?? [:])

@@ -49,7 +49,8 @@ struct RestoreSteps {
 
     private func refuse(silent: [MachineSituation]) throws {
         guard let first = silent.first else { return }
-        let (hosts, reason) = (silent.compactMap { $0.design.host?.address }, first.unreachable ?? "not checked")
+        let hosts = silent.compactMap { $0.design.host?.address }
+        let reason = first.unreachable ?? "not checked"
         guard !hosts.isEmpty else {
             throw SlipwayError(
                 .unreachable, at: Address(.machine, first.design.name), doing: "planning the restore",

@@ -53,7 +53,8 @@ extension Planner {
     /// - Throws: `.unreachable` if the host doesn't respond, or `.refused` if etcd may depend on it.
     public static func cleanHost(_ input: PlanningInput, at address: String, machines: [String]) throws -> Plan {
         try refuseDeleting(input.state)
-        let (builder, cluster) = (PlanBuilder(), input.state.name)
+        let builder = PlanBuilder()
+        let cluster = input.state.name
         let returned = ReturnedHosts(input: input, builder: builder)
         for name in machines {
             guard returned.all[name] != nil else {

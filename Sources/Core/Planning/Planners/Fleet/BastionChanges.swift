@@ -22,7 +22,12 @@ struct BastionChanges {
         let type = spec.cloud.settings.bastionType
         let entries = input.state.machines.bastions.sorted { $0.ordinal < $1.ordinal }
         // A start never deletes a bastion, whatever the spec now says.
-        defer { if scope == .start { (leaving, replaced) = ([], nil) } }
+        defer {
+            if scope == .start {
+                leaving = []
+                replaced = nil
+            }
+        }
         var situations = entries.map { MachineSituation($0.design, input: input) }
         for lost in situations.filter(\.isLost).compactMap(\.entry) {
             leaving.append((lost, Reason("bastion", old: "lost: its cloud no longer has it")))

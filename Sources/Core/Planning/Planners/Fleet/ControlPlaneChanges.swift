@@ -86,7 +86,8 @@ struct ControlPlaneChanges {
 
     /// Sets aside the machines that an earlier run began to add or remove, and that must not join etcd now.
     private mutating func removeUnfinished(from left: inout [MachineEntry], _ context: Context, ranges: inout PodRanges) {
-        let (input, spec) = (context.input, context.spec)
+        let input = context.input
+        let spec = context.spec
         let superseded = left.filter { input.isSuperseded($0, by: [spec.instanceType], in: spec.zones) }
         left.removeAll(where: superseded.contains)
         for entry in superseded where context.scope.removes {
@@ -116,7 +117,8 @@ struct ControlPlaneChanges {
     private mutating func addMissing(
         besides left: [MachineEntry], _ context: Context, names: inout MachineAllocator, ranges: inout PodRanges
     ) throws {
-        let (state, scope) = (context.input.state, context.scope)
+        let state = context.input.state
+        let scope = context.scope
         let lacking = max(0, context.spec.count - left.count)
         if scope.removes, lacking > names.room { deferral = .hostInUse }
         for _ in 0..<min(names.room, scope == .repair ? min(context.lost.count, lacking) : lacking) {
@@ -131,7 +133,8 @@ struct ControlPlaneChanges {
     private mutating func roll(
         _ left: [MachineEntry], selection: RollSelection, _ context: Context, names: inout MachineAllocator, ranges: inout PodRanges
     ) throws {
-        let (input, spec) = (context.input, context.spec)
+        let input = context.input
+        let spec = context.spec
         guard !context.needsRepair else {
             if left.contains(where: { selection.reason($0, differs: context.difference($0)) != nil }) {
                 deferral = .controlPlaneRepair
@@ -168,7 +171,8 @@ struct ControlPlaneChanges {
     }
 
     private mutating func replace(_ old: Retirement, _ context: Context, names: inout MachineAllocator, ranges: inout PodRanges) throws {
-        let (entry, input) = (old.entry, context.input)
+        let entry = old.entry
+        let input = context.input
         let isDead = context.isDead(old)
         if isDead { ranges.release(entry.podCIDR, by: .lost) }
         let zone = names.zone(replacing: entry, input: input)
@@ -227,7 +231,9 @@ struct ControlPlaneChanges {
     /// Chooses the surplus machines. Dead members go first, because any removal needs a quorum. Next are outdated or selected machines and
     /// those never created, ordered by `Outdated.surplusRank`. Remaining ties go to the fullest zone, then the oldest machine.
     private static func surplus(of machines: [MachineEntry], _ context: Context) -> [MachineEntry] {
-        let (input, spec, scope) = (context.input, context.spec, context.scope)
+        let input = context.input
+        let spec = context.spec
+        let scope = context.scope
         let dead = Set(machines.filter { context.isDead(context.retirement($0, Reason("control plane"))) }.map(\.name))
         var left = machines
         var victims: [MachineEntry] = []

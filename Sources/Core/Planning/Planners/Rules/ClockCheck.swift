@@ -10,7 +10,8 @@ public enum ClockCheck {
     /// - Throws: `.refused` if the two clocks differ by more than the limit.
     public static func requireAgreement(with machine: String, _ facts: HostFacts?, asked: (from: Date, to: Date), doing: String) throws {
         guard let time = facts?.time.map({ Date(timeIntervalSince1970: Double($0)) }) else { return }
-        let (ahead, behind) = (asked.from.timeIntervalSince(time), time.timeIntervalSince(asked.to))
+        let ahead = asked.from.timeIntervalSince(time)
+        let behind = time.timeIntervalSince(asked.to)
         guard max(ahead, behind) > limit else { return }
         throw SlipwayError(
             .refused, at: Address(.host, machine), doing: doing,
