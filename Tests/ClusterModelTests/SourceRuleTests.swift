@@ -25,12 +25,13 @@ import Testing
         }
     }
 
-    @Test func foldersOfTheCoreHaveAtMost25Files() throws {
-        let files = try FileManager.default.subpathsOfDirectory(atPath: Self.root.appending(path: "Sources/Core").path)
+    @Test(arguments: ["Sources/Core", "Sources/Providers/AWSCloud", "Tests/SlipwayCommandsTests", "Tests/EndToEndTests"])
+    func foldersHaveAtMost25Files(below top: String) throws {
+        let files = try FileManager.default.subpathsOfDirectory(atPath: Self.root.appending(path: top).path)
         let folders = files.filter { $0.hasSuffix(".swift") }.map { $0.split(separator: "/").dropLast().joined(separator: "/") }
         let counts = Dictionary(folders.map { ($0, 1) }, uniquingKeysWith: +)
         let crowded = counts.filter { $0.value > 25 }
-        #expect(counts["Operations/Run"] != nil && crowded.isEmpty, "split these by job: \(crowded)")
+        #expect(counts.count > 1 && crowded.isEmpty, "split these by job: \(crowded)")
     }
 
     @Test func filesAreReadOnlyWithALimit() throws {

@@ -332,7 +332,7 @@ import Testing
 
     /// New destructive advice needs a situation that tests it, or an entry in `others`.
     @Test func noAdviceIsUntried() throws {
-        let root = URL(fileURLWithPath: #filePath).deletingLastPathComponent().appendingPathComponent("../../Sources").standardized
+        let root = Manual.root.appending(path: "Sources")
         let known = Self.situations.flatMap(\.sources) + Self.others.values.flatMap(\.self)
         let commands =
             /slipway (restore|delete|rotate) [^<]|--machine \\|--(delete-[a-z]+|forget-machines|break-clients|replace)\b|\[\.delete/

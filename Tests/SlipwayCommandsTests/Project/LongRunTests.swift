@@ -78,7 +78,7 @@ import Testing
     @Test func everySuiteWithMachinesIsListedOnce() async throws {
         let script = #"""
             cd "$ROOT"
-            grep -lE 'tier[(][.](long|sampled)[)]' Tests/EndToEndTests/*.swift | sed 's|.*/||; s/[.]swift//' | sort >"$OLDPWD/tiered"
+            grep -lE 'tier[(][.](long|sampled)[)]' Tests/EndToEndTests/*/*Tests.swift | sed 's|.*/||; s/[.]swift//' | sort >"$OLDPWD/tiered"
             scripts/testing/long-suite --list | awk '$2 == "machines" && /Tests/ { print $1 }' | sort | diff - "$OLDPWD/tiered" | grep '^[<>]'
             """#
         let run = try await run([], script)

@@ -107,7 +107,7 @@ import Testing
     }
 
     @Test func manualStatesEveryReadLimit() throws {
-        let page = URL(filePath: #filePath).deletingLastPathComponent().appending(path: "../../docs/reference/environment.md")
+        let page = Manual.root.appending(path: "docs/reference/environment.md")
         let text = try String(contentsOf: page, encoding: .utf8)
         for limit in ReadLimit.allCases { #expect(text.contains("| \(limit.rawValue) MiB")) }
     }

@@ -13,8 +13,7 @@ import UnaryRPC
 
 /// Tests the service with the Python gRPC client, which `make test` puts on `PATH`.
 @Suite struct AutoscalerServiceTests {
-    private static let script = URL(fileURLWithPath: #filePath).deletingLastPathComponent()
-        .appendingPathComponent("../Mocks/Autoscaler/autoscaler.py").standardizedFileURL.path
+    private static let script = Manual.root.appending(path: "Tests/Mocks/Autoscaler/autoscaler.py").path
 
     private static func python(_ arguments: [String]) async throws -> (isSuccess: Bool, text: String) {
         let result = try await Subprocess.run(

@@ -294,8 +294,7 @@ struct AWSCluster: Sendable {
 
     /// Returns every resource in the account.
     func listing() async throws -> String {
-        let tests = URL(filePath: #filePath).deletingLastPathComponent().appending(path: "../..").standardizedFileURL
-        let script = tests.appending(path: "AWSCloudTests/account.py").path
+        let script = Manual.root.appending(path: "Tests/AWSCloudTests/account.py").path
         return try await mock.run(try AWSMock.python, [script, "http://127.0.0.1:\(mock.ready.port)"]).expect(0).output
     }
 }

@@ -17,7 +17,7 @@ final class AWSMock: Sendable {
     }
 
     static let folder = "/var/lib/slipaws"
-    private static let sources = URL(filePath: #filePath).appending(path: "../../../Mocks/AWS").standardizedFileURL.path
+    private static let sources = URL(filePath: #filePath).appending(path: "../../../../Mocks/AWS").standardizedFileURL.path
 
     let ready: Ready
     let harness: Harness
