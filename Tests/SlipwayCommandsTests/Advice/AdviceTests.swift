@@ -313,7 +313,7 @@ import Testing
             "rotate the cluster's keys: slipway rotate", #"+ "slipway rotate cluster \(fleet.name) --all")"#,
         ],
         "it names the command that the user probably meant": ["to replace a machine: slipway delete machine"],
-        "it needs machines with clocks, and ClockTests follows it": [#"? "slipway rotate cluster \(state.name) --authorities --yes""#],
+        "it needs machines with clocks, and ClockTests follows it": [#""slipway rotate cluster \(state.name) --authorities --yes""#],
         "it only restores files from a copy": [
             "restore both from one backup", "restore both from the same copy", "restore it from a copy", "restore the image, or replace",
             "restore the file from a copy", "restore its state from a copy", "restore the key file", "restore it from your backup",

@@ -18,55 +18,91 @@ struct BastionChanges {
 
     /// - Throws: `.invalidSpec` when the pod range is used up.
     init(_ input: PlanningInput, scope: ChangeScope, ranges: inout PodRanges) throws {
-        let spec = input.desired.spec
-        let type = spec.cloud.settings.bastionType
         let entries = input.state.machines.bastions.sorted { $0.ordinal < $1.ordinal }
-        // A start never deletes a bastion, whatever the spec now says.
-        defer {
-            if scope == .start {
-                leaving = []
-                replaced = nil
+        var bastions = entries.map { MachineSituation($0.design, input: input) }
+        removeLost(from: &bastions)
+
+        if let type = input.desired.spec.cloud.settings.bastionType {
+            removeSuperseded(from: &bastions, type: type, input: input)
+            finishEarlierReplacement(in: &bastions)
+            kept = bastions
+            try addOrReplace(type: type, input: input, scope: scope, ranges: &ranges)
+            comesFirst = Self.areNodesCutOff(bastions: entries, input: input)
+        } else if scope == .start {
+            kept = bastions
+        } else {
+            let field = "spec.cloud.\(input.desired.spec.cloud.provider.traits.settingsField).bastionType"
+            for entry in bastions.compactMap(\.entry) {
+                leaving.append((entry, Reason(field, old: "the spec asks for none")))
             }
         }
-        var situations = entries.map { MachineSituation($0.design, input: input) }
-        for lost in situations.filter(\.isLost).compactMap(\.entry) {
-            leaving.append((lost, Reason("bastion", old: "lost: its cloud no longer has it")))
+
+        // A start never deletes a bastion, whatever the spec now says.
+        if scope == .start {
+            leaving = []
+            replaced = nil
         }
-        situations.removeAll(where: \.isLost)
-        guard let type else {
-            if scope == .start { kept = situations }
-            let field = "spec.cloud.\(input.desired.spec.cloud.provider.traits.settingsField).bastionType"
-            leaving += situations.compactMap(\.entry).map { ($0, Reason(field, old: "the spec asks for none")) }
+    }
+
+    private mutating func removeLost(from bastions: inout [MachineSituation]) {
+        for entry in bastions.filter(\.isLost).compactMap(\.entry) {
+            leaving.append((entry, Reason("bastion", old: "lost: its cloud no longer has it")))
+        }
+        bastions.removeAll(where: \.isLost)
+    }
+
+    private mutating func removeSuperseded(from bastions: inout [MachineSituation], type: String, input: PlanningInput) {
+        let zones = input.desired.spec.controlPlane.zones
+        for entry in bastions.compactMap(\.entry) where input.isSuperseded(entry, by: [type], in: zones) {
+            leaving.append((entry, Reason("bastion", old: "never created")))
+            bastions.removeAll { $0.design.name == entry.name }
+        }
+    }
+
+    /// Retires the first bastion if an earlier run began to replace it and didn't finish.
+    private mutating func finishEarlierReplacement(in bastions: inout [MachineSituation]) {
+        guard bastions.count > 1, let entry = bastions[0].entry else { return }
+
+        let first = bastions.removeFirst()
+        if first.acceptsLogins {
+            replaced = (entry, Self.replacement)
+        } else {
+            leaving.append((entry, Self.replacement))
+        }
+    }
+
+    /// Adds a bastion if none is kept, or replaces the only one if a rolling update selects it.
+    private mutating func addOrReplace(type: String, input: PlanningInput, scope: ChangeScope, ranges: inout PodRanges) throws {
+        let spec = input.desired.spec
+        let zones = spec.controlPlane.zones
+        var allocator = MachineAllocator(
+            MachineRole.bastionPool, role: .bastion, zones: zones, instanceType: type, input: input,
+            occupied: kept.map(\.design.zone))
+        guard !kept.isEmpty else {
+            added.append(try allocator.next(zone: zones.first, after: .noMachine, ranges: &ranges))
             return
         }
-        for entry in situations.compactMap(\.entry) where input.isSuperseded(entry, by: [type], in: spec.controlPlane.zones) {
-            leaving.append((entry, Reason("bastion", old: "never created")))
-            situations.removeAll { $0.design.name == entry.name }
+
+        guard case .roll(let selection) = scope else { return }
+        guard kept.count == 1, replaced == nil, let old = kept[0].entry else { return }
+        let differs = Outdated.reason(old, bastionType: type, zones: zones, spec)
+        guard let reason = selection.reason(old, differs: differs) else { return }
+
+        let zone = zones.contains(old.zone) ? old.zone : zones.first
+        var design = try allocator.next(zone: zone, after: .noMachine, ranges: &ranges)
+        design.replaces = old.name
+        swap = (old: old, reason: reason, new: design)
+    }
+
+    /// Returns whether nodes are running while the bastion that logins use is missing or doesn't work.
+    private static func areNodesCutOff(bastions: [MachineEntry], input: PlanningInput) -> Bool {
+        let hasRunningNode = input.observation.cloud.machines.contains { machine in
+            guard machine.status == .running, let entry = input.state.machines[machine.name] else { return false }
+            return entry.isNode && entry.providerID != nil
         }
-        // An earlier run began to replace the first bastion and didn't finish.
-        if situations.count > 1, let first = situations.first, let entry = first.entry {
-            situations.removeFirst()
-            if first.acceptsLogins { replaced = (entry, Self.replacement) } else { leaving.append((entry, Self.replacement)) }
-        }
-        kept = situations
-        let zones = spec.controlPlane.zones
-        var names = MachineAllocator(
-            MachineRole.bastionPool, role: .bastion, zones: zones, instanceType: type, input: input,
-            occupied: situations.map(\.design.zone))
-        if situations.isEmpty { added.append(try names.next(zone: zones.first, after: .noMachine, ranges: &ranges)) }
-        if case .roll(let selection) = scope, situations.count == 1, replaced == nil, let old = situations.first?.entry {
-            let differs = Outdated.reason(old, bastionType: type, zones: zones, spec)
-            if let reason = selection.reason(old, differs: differs) {
-                var design = try names.next(zone: zones.contains(old.zone) ? old.zone : zones.first, after: .noMachine, ranges: &ranges)
-                design.replaces = old.name
-                swap = (old, reason, design)
-            }
-        }
-        let runs = input.observation.cloud.machines.contains {
-            $0.status == .running && input.state.machines[$0.name]?.isNode == true && input.state.machines[$0.name]?.providerID != nil
-        }
-        let bastion = entries.first { $0.loginAddress != nil }.map { MachineSituation($0.design, input: input) }
-        comesFirst = runs && bastion?.acceptsLogins != true
+        guard hasRunningNode else { return false }
+        guard let inUse = bastions.first(where: { $0.loginAddress != nil }) else { return true }
+        return !MachineSituation(inUse.design, input: input).acceptsLogins
     }
 
     private static let replacement = Reason("bastion", old: "replaced")

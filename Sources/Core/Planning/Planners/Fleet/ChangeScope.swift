@@ -20,6 +20,13 @@ public enum ChangeScope: Sendable, Equatable {
         case .update, .roll: true
         }
     }
+
+    var isRoll: Bool {
+        switch self {
+        case .start, .repair, .grow, .update: false
+        case .roll: true
+        }
+    }
 }
 
 /// The machines that a rolling update applies to.
@@ -103,8 +110,9 @@ public struct DrainOverrides: Codable, Sendable, Equatable {
     }
 
     public func options(_ pool: PoolSpec?) -> DrainOptions {
+        let poolTimeout = pool?.update.drainTimeout ?? UpdateSpec().drainTimeout
         var options = DrainOptions(
-            timeout: timeout ?? pool?.update.drainTimeout ?? UpdateSpec().drainTimeout, deletesEmptyDirData: deletesEmptyDirData,
+            timeout: timeout ?? poolTimeout, deletesEmptyDirData: deletesEmptyDirData,
             deletesUnmanagedPods: deletesUnmanagedPods, deletesVolumes: deletesVolumes)
         options.isForced = isForced
         return options

@@ -7,12 +7,14 @@ extension ClusterState {
         return machines.compactMapValues { entry -> Reason? in
             guard entry.providerID != nil else { return nil }
             switch entry.role {
-            case .controlPlane: return Outdated.reason(entry, spec.controlPlane, spec)
-            case .worker: return spec.pools.first { $0.name == entry.pool }.flatMap { Outdated.reason(entry, $0, spec) }
+            case .controlPlane:
+                return Outdated.reason(entry, spec.controlPlane, spec)
+            case .worker:
+                guard let pool = spec.pools.first(where: { $0.name == entry.pool }) else { return nil }
+                return Outdated.reason(entry, pool, spec)
             case .bastion:
-                return spec.cloud.settings.bastionType.flatMap {
-                    Outdated.reason(entry, bastionType: $0, zones: spec.controlPlane.zones, spec)
-                }
+                guard let type = spec.cloud.settings.bastionType else { return nil }
+                return Outdated.reason(entry, bastionType: type, zones: spec.controlPlane.zones, spec)
             }
         }
     }

@@ -26,7 +26,7 @@ struct ControlPlaneChanges {
 
     /// Whether every control plane node has the spec's release once the plan is applied.
     var isUpgraded: Bool {
-        let renewed = Set((swaps.map(\.old) + changes.map(\.machine)).map(\.entry.name))
+        let renewed = Set(swaps.map(\.old.entry.name) + changes.map(\.machine.entry.name))
         return kept.allSatisfy { $0.version == nil || renewed.contains($0.name) }
     }
 
@@ -34,160 +34,195 @@ struct ControlPlaneChanges {
     ///   or `.unreachable` if a machine to change in place doesn't respond.
     init(_ input: PlanningInput, scope: ChangeScope, ranges: inout PodRanges) throws {
         let context = Context(input, scope: scope)
-        var left = context.remaining
+        var staying = context.remaining
         guard scope != .start else {
-            kept = left.filter { $0.providerID != nil }.map(\.design)
+            kept = staying.filter { $0.providerID != nil }.map(\.design)
             return
         }
-        dead = context.lost.map { context.retirement($0, Reason("control plane", old: $0.absence(inCloud: "gone from its cloud"))) }
-        try removeSurplus(from: &left, context, ranges: &ranges)
-        removeUnfinished(from: &left, context, ranges: &ranges)
-        kept = left.map(\.design)
-        deferSurplusUntilRepaired(in: left, context)
 
-        var names = MachineAllocator(
+        dead = context.lost.map { entry in
+            let absence = entry.absence(inCloud: "gone from its cloud")
+            return context.retirement(entry, Reason("control plane", old: absence))
+        }
+        try removeSurplus(from: &staying, context, ranges: &ranges)
+        removeUnfinished(from: &staying, context, ranges: &ranges)
+        kept = staying.map(\.design)
+        deferSurplusUntilRepaired(in: staying, context)
+
+        var allocator = MachineAllocator(
             MachineRole.controlPlanePool, role: .controlPlane, zones: context.spec.zones, instanceType: context.spec.instanceType,
-            input: input, occupied: left.map(\.zone))
-        try addMissing(besides: left, context, names: &names, ranges: &ranges)
-        outdated = left.compactMap { entry in context.difference(entry).map { Outdated(name: entry.name, reason: $0) } }
-        guard case .roll(let selection) = scope, context.hosts == nil || deferral == nil else { return }
-        try roll(left, selection: selection, context, names: &names, ranges: &ranges)
+            input: input, occupied: staying.map(\.zone))
+        try addMissing(besides: staying, context, allocator: &allocator, ranges: &ranges)
+
+        outdated = staying.compactMap { entry in
+            guard let reason = context.difference(entry) else { return nil }
+            return Outdated(name: entry.name, reason: reason)
+        }
+        let areHostsDeferred = context.hosts != nil && deferral != nil
+        if case .roll(let selection) = scope, !areHostsDeferred {
+            try roll(staying, selection: selection, context, allocator: &allocator, ranges: &ranges)
+        }
     }
 
     /// Retires the machines above the count, and those whose hosts are no longer listed.
-    private mutating func removeSurplus(from left: inout [MachineEntry], _ context: Context, ranges: inout PodRanges) throws {
+    private mutating func removeSurplus(from staying: inout [MachineEntry], _ context: Context, ranges: inout PodRanges) throws {
         guard context.scope.removes, !context.needsRepair else { return }
-        let input = context.input
-        let listed = left.filter { !context.isUnlisted($0) }
-        var unlisted = left.filter(context.isUnlisted)
-        // A host that changes its zone or address has to leave and rejoin. Move one at a time, so that the others keep their quorum.
-        if let free = context.hosts?.free(besides: input.takenHosts), listed.count + free.count < context.spec.count,
-            input.state.etcd.isInitialised
-        {
-            try Self.refuseRejoiningTheOnly(left, unlisted: unlisted, canJoin: !free.isEmpty)
-            unlisted = Array(unlisted.prefix(left.count < context.spec.count ? 0 : 1))
-            deferral = .hostInUse
+
+        let listed = staying.filter { !context.isUnlisted($0) }
+        let unlisted = try unlistedToRemove(from: staying, listedCount: listed.count, context)
+        for victim in unlisted + Self.surplus(of: listed, context) where !context.mayBeNeededForQuorum(victim) {
+            staying.removeAll { $0.name == victim.name }
+
+            let machine = context.retirement(victim, context.reasonForRemoving(victim))
+            if context.isDead(machine) {
+                dead.append(machine)
+                ranges.release(victim.podCIDR, by: .lost)
+            } else {
+                leaving.append(machine)
+                ranges.release(victim.podCIDR, by: .replaced)
+            }
         }
-        for victim in unlisted + Self.surplus(of: listed, context) {
-            // No member can leave without a quorum. A stopped one may be needed for it, so start it first.
-            let isStopped = input.seen.machines[victim.name]?.status == .stopped
-            guard !isStopped || context.members != nil || !ControlPlaneRules.mark(input).isInitialised else { continue }
-            left.removeAll { $0.name == victim.name }
-            let reason: Reason =
-                context.isUnlisted(victim)
-                ? .unlisted(victim)
-                : context.scope.reason(victim, differs: context.difference(victim)) ?? Reason("control plane", old: "above the count")
-            let machine = context.retirement(victim, reason)
-            let isDead = context.isDead(machine)
-            if isDead { dead.append(machine) } else { leaving.append(machine) }
-            ranges.release(victim.podCIDR, by: isDead ? .lost : .replaced)
-        }
+    }
+
+    /// Returns the machines whose hosts are no longer listed and that leave in this plan. A host that changes its zone or address has to
+    /// leave and rejoin. Those move one at a time, so that the others keep their quorum.
+    private mutating func unlistedToRemove(from machines: [MachineEntry], listedCount: Int, _ context: Context) throws -> [MachineEntry] {
+        let unlisted = machines.filter(context.isUnlisted)
+        guard let free = context.hosts?.free(besides: context.input.takenHosts) else { return unlisted }
+
+        let needsRejoin = listedCount + free.count < context.spec.count
+        guard needsRejoin, context.input.state.etcd.isInitialised else { return unlisted }
+
+        try Self.refuseRejoiningTheOnly(machines, unlisted: unlisted, canJoin: !free.isEmpty)
+        deferral = .hostInUse
+        let isAlreadyShort = machines.count < context.spec.count
+        return isAlreadyShort ? [] : Array(unlisted.prefix(1))
     }
 
     /// Sets aside the machines that an earlier run began to add or remove, and that must not join etcd now.
-    private mutating func removeUnfinished(from left: inout [MachineEntry], _ context: Context, ranges: inout PodRanges) {
+    private mutating func removeUnfinished(from staying: inout [MachineEntry], _ context: Context, ranges: inout PodRanges) {
         let input = context.input
         let spec = context.spec
-        let superseded = left.filter { input.isSuperseded($0, by: [spec.instanceType], in: spec.zones) }
-        left.removeAll(where: superseded.contains)
-        for entry in superseded where context.scope.removes {
-            dead.append(context.retirement(entry, context.difference(entry) ?? Reason("instanceType")))
-            ranges.release(entry.podCIDR, by: .lost)
-        }
-        if !context.scope.removes {
+        let superseded = staying.filter { input.isSuperseded($0, by: [spec.instanceType], in: spec.zones) }
+        staying.removeAll(where: superseded.contains)
+
+        if context.scope.removes {
+            for entry in superseded {
+                let reason = context.difference(entry) ?? Reason("instanceType")
+                dead.append(context.retirement(entry, reason))
+                ranges.release(entry.podCIDR, by: .lost)
+            }
+        } else {
             // Keep etcd members, whether or not they have a node.
-            left.removeAll { entry in
-                input.isAbandoned(entry) && (entry.providerID == nil || context.members?.contains(entry.name) == false)
+            staying.removeAll { entry in
+                let isOutsideEtcd = entry.providerID == nil || context.members?.contains(entry.name) == false
+                return input.isAbandoned(entry) && isOutsideEtcd
             }
         }
+
         if context.scope == .grow, let members = context.members {
             // A surplus machine that has left etcd or never joined must not join now.
-            let idle = left.filter { !members.contains($0.name) }.prefix(max(0, left.count - max(1, spec.count))).map(\.name)
-            left.removeAll { idle.contains($0.name) }
+            let surplusCount = max(0, staying.count - context.countToKeep)
+            let outsideEtcd = staying.filter { !members.contains($0.name) }
+            let idle = outsideEtcd.prefix(surplusCount).map(\.name)
+            staying.removeAll { idle.contains($0.name) }
         }
     }
 
-    private mutating func deferSurplusUntilRepaired(in left: [MachineEntry], _ context: Context) {
+    private mutating func deferSurplusUntilRepaired(in staying: [MachineEntry], _ context: Context) {
         guard context.scope.removes, context.needsRepair else { return }
-        guard left.count > max(1, context.spec.count) || left.contains(where: context.isUnlisted) else { return }
+        let hasSurplus = staying.count > context.countToKeep || staying.contains(where: context.isUnlisted)
+        guard hasSurplus else { return }
+
         deferral = .controlPlaneRepair
         warnings.append("surplus control plane machines are removed once the lost ones have left etcd")
     }
 
     private mutating func addMissing(
-        besides left: [MachineEntry], _ context: Context, names: inout MachineAllocator, ranges: inout PodRanges
+        besides staying: [MachineEntry], _ context: Context, allocator: inout MachineAllocator, ranges: inout PodRanges
     ) throws {
         let state = context.input.state
         let scope = context.scope
-        let lacking = max(0, context.spec.count - left.count)
-        if scope.removes, lacking > names.room { deferral = .hostInUse }
-        for _ in 0..<min(names.room, scope == .repair ? min(context.lost.count, lacking) : lacking) {
-            var design = try names.next(ranges: &ranges)
+        let missing = max(0, context.spec.count - staying.count)
+        if scope.removes, missing > allocator.room {
+            deferral = .hostInUse
+        }
+
+        let wanted = scope == .repair ? min(context.lost.count, missing) : missing
+        for _ in 0..<min(allocator.room, wanted) {
+            var design = try allocator.next(ranges: &ranges)
             // Only a rolling update starts an upgrade. Once it has started, an older etcd may no longer be able to join.
-            if case .roll = scope {} else if state.etcd.isInitialised { design.version = state.releaseBeforeUpgrade }
+            if !scope.isRoll, state.etcd.isInitialised {
+                design.version = state.releaseBeforeUpgrade
+            }
             added.append(design)
         }
     }
 
     /// Replaces the selected machines, or changes them in place.
     private mutating func roll(
-        _ left: [MachineEntry], selection: RollSelection, _ context: Context, names: inout MachineAllocator, ranges: inout PodRanges
+        _ staying: [MachineEntry], selection: RollSelection, _ context: Context, allocator: inout MachineAllocator, ranges: inout PodRanges
     ) throws {
-        let input = context.input
-        let spec = context.spec
         guard !context.needsRepair else {
-            if left.contains(where: { selection.reason($0, differs: context.difference($0)) != nil }) {
+            let isAnySelected = staying.contains { selection.reason($0, differs: context.difference($0)) != nil }
+            if isAnySelected {
                 deferral = .controlPlaneRepair
                 warnings.append("machines are rolled once the lost control plane nodes have been replaced")
             }
             return
         }
-        for entry in left {
+
+        let cluster = context.input.desired.spec
+        let isInPlace = context.spec.strategy == .inPlace
+        for entry in staying {
             let differs = context.difference(entry)
             guard let reason = selection.reason(entry, differs: differs) else { continue }
+
             let old = context.retirement(entry, reason)
-            if spec.strategy == .inPlace {
-                if Outdated.canChangeInPlace(entry, spec, input.desired.spec) {
-                    // A pending create request must be repeated unchanged.
-                    guard entry.providerID != nil else {
-                        // The machine is created with its old release, and upgraded before any worker.
-                        if entry.version != nil { deferral = .machineNotRunning }
-                        continue
-                    }
-                    try changeInPlace(InPlaceChange(old, instanceType: spec.instanceType, input: input), input)
-                    continue
-                }
-                // A new release uses a new machine, which is in service before the old one is deleted.
-                if left.count == 1, added.isEmpty, entry.version == nil {
-                    let obstacle = Outdated.differenceBesidesType(entry, context.spec, context.input.desired.spec)
-                    try refuseReplacingTheOnly(entry, selection, differs: obstacle ?? differs)
-                    continue
-                }
+            let isOnlyMachine = staying.count == 1 && added.isEmpty
+            // A new release uses a new machine, which is in service before the old one is deleted.
+            let needsUpgrade = entry.version != nil
+            if isInPlace, Outdated.canChangeInPlace(entry, context.spec, cluster) {
+                try changeInPlace(old, context)
+            } else if isInPlace, isOnlyMachine, !needsUpgrade {
+                let obstacle = Outdated.differenceBesidesType(entry, context.spec, cluster)
+                try refuseReplacingTheOnly(entry, selection, differs: obstacle ?? differs)
+            } else {
+                try replace(old, context, allocator: &allocator, ranges: &ranges)
             }
-            try replace(old, context, names: &names, ranges: &ranges)
         }
-        let changed = Set((swaps.map(\.old) + dead).map(\.entry.name) + changes.map(\.machine.entry.name))
-        outdated.removeAll { changed.contains($0.name) }
+
+        let retired = swaps.map(\.old) + dead + changes.map(\.machine)
+        let rolled = Set(retired.map(\.entry.name))
+        outdated.removeAll { rolled.contains($0.name) }
     }
 
-    private mutating func replace(_ old: Retirement, _ context: Context, names: inout MachineAllocator, ranges: inout PodRanges) throws {
+    private mutating func replace(
+        _ old: Retirement, _ context: Context, allocator: inout MachineAllocator, ranges: inout PodRanges
+    ) throws {
         let entry = old.entry
-        let input = context.input
         let isDead = context.isDead(old)
-        if isDead { ranges.release(entry.podCIDR, by: .lost) }
-        let zone = names.zone(replacing: entry, input: input)
-        var design = try names.next(zone: zone, after: isDead ? .lost : .replaced, ranges: &ranges)
+        if isDead {
+            ranges.release(entry.podCIDR, by: .lost)
+        }
+
+        let zone = allocator.zone(replacing: entry, input: context.input)
+        var design = try allocator.next(zone: zone, after: isDead ? .lost : .replaced, ranges: &ranges)
         design.replaces = entry.name
+
         if isDead {
             kept.removeAll { $0.name == entry.name }
             dead.append(old)
             added.append(design)
-        } else {
-            swaps.append(Swap(old: old, new: design, style: .surge))
-            ranges.release(entry.podCIDR, by: .replaced)
-            // Its repair may never succeed, so its replacement must not wait for that.
-            let isDegraded = old.condition.isBroken || old.condition.runsPods && old.condition.awaitsRepair
-            if !old.isReached || isDegraded { kept.removeAll { $0.name == entry.name } }
+            return
+        }
+
+        swaps.append(Swap(old: old, new: design, style: .surge))
+        ranges.release(entry.podCIDR, by: .replaced)
+        // Its repair may never succeed, so its replacement must not wait for that.
+        let isDegraded = old.condition.isBroken || (old.condition.runsPods && old.condition.awaitsRepair)
+        if !old.isReached || isDegraded {
+            kept.removeAll { $0.name == entry.name }
         }
     }
 
@@ -201,19 +236,43 @@ struct ControlPlaneChanges {
                 + "or move the control plane to a free host first")
     }
 
-    private mutating func changeInPlace(_ change: InPlaceChange, _ input: PlanningInput) throws {
-        let name = change.machine.entry.name
-        guard change.machine.method != .stop, change.turn != .never else {
-            let advice = input.adviceIfSilent(change.machine.entry)
-            throw SlipwayError(
-                .unreachable, at: Address(.machine, name), doing: "planning to change it in place", cause: "the machine does not answer",
-                hint: advice.map { "bring it back first; \($0)" }
-                    ?? "bring it back first: update starts what is stopped, and validate lists its problems")
+    private mutating func changeInPlace(_ machine: Retirement, _ context: Context) throws {
+        let entry = machine.entry
+        // A pending create request must be repeated unchanged.
+        guard entry.providerID != nil else {
+            // The machine is created with its old release, and upgraded before any worker.
+            if entry.version != nil {
+                deferral = .machineNotRunning
+            }
+            return
         }
-        guard change.turn == .afterStart else { return changes.append(change) }
-        kept = kept.map { $0.name == name ? change.started : $0 }
-        outdated.removeAll { $0.name == name }
-        if change.started != change.design { deferral = .machineNotRunning }
+
+        let change = InPlaceChange(machine, instanceType: context.spec.instanceType, input: context.input)
+        guard machine.method != .stop, change.turn != .never else {
+            throw Self.unreachableError(entry, context.input)
+        }
+        guard change.turn == .afterStart else {
+            changes.append(change)
+            return
+        }
+
+        kept = kept.map { $0.name == entry.name ? change.started : $0 }
+        outdated.removeAll { $0.name == entry.name }
+        if change.started != change.design {
+            deferral = .machineNotRunning
+        }
+    }
+
+    private static func unreachableError(_ entry: MachineEntry, _ input: PlanningInput) -> SlipwayError {
+        let hint: Advice =
+            if let advice = input.adviceIfSilent(entry) {
+                "bring it back first; \(advice)"
+            } else {
+                "bring it back first: update starts what is stopped, and validate lists its problems"
+            }
+        return SlipwayError(
+            .unreachable, at: Address(.machine, entry.name), doing: "planning to change it in place", cause: "the machine does not answer",
+            hint: hint)
     }
 
     private mutating func refuseReplacingTheOnly(_ entry: MachineEntry, _ selection: RollSelection, differs: Reason?) throws {
@@ -222,35 +281,50 @@ struct ControlPlaneChanges {
             warnings.append("\(entry.name) is the only control plane node, and is left as it is: \(hint)")
             return
         }
+
+        let obstacle =
+            if let differs {
+                "\(differs) cannot be changed in place"
+            } else {
+                "a new machine for it was asked for"
+            }
         throw SlipwayError(
             .refused, at: Address(.machine, entry.name), doing: "planning the rolling update",
-            cause: "this is the only control plane node, and "
-                + (differs.map { "\($0) cannot be changed in place" } ?? "a new machine for it was asked for"), hint: hint)
+            cause: "this is the only control plane node, and " + obstacle, hint: hint)
     }
+
+    /// Compared field by field. The machine with the lowest rank is removed first.
+    private typealias Rank = (alive: Int, protected: Int, surplusRank: Int, inSpecZone: Int, fullestZoneFirst: Int, ordinal: Int)
 
     /// Chooses the surplus machines. Dead members go first, because any removal needs a quorum. Next are outdated or selected machines and
     /// those never created, ordered by `Outdated.surplusRank`. Remaining ties go to the fullest zone, then the oldest machine.
     private static func surplus(of machines: [MachineEntry], _ context: Context) -> [MachineEntry] {
         let input = context.input
-        let spec = context.spec
         let scope = context.scope
-        let dead = Set(machines.filter { context.isDead(context.retirement($0, Reason("control plane"))) }.map(\.name))
-        var left = machines
+        let deadMembers = machines.filter { context.isDead(context.retirement($0, Reason("control plane"))) }
+        let deadNames = Set(deadMembers.map(\.name))
+
+        func rank(_ entry: MachineEntry, zoneSizes: [String: Int]) -> Rank {
+            let isCreated = entry.providerID != nil || input.seen.machines[entry.name] != nil
+            let differs = scope.reason(entry, differs: context.difference(entry)) != nil
+            return (
+                alive: deadNames.contains(entry.name) ? 0 : 1,
+                protected: input.protected.contains(entry.name) ? 1 : 0,
+                surplusRank: Outdated.surplusRank(isCreated: isCreated, differs: differs, scope: scope),
+                inSpecZone: context.spec.zones.contains(entry.zone) ? 1 : 0,
+                fullestZoneFirst: -zoneSizes[entry.zone, default: 0],
+                ordinal: entry.ordinal
+            )
+        }
+
+        var staying = machines
         var victims: [MachineEntry] = []
-        while left.count > max(1, spec.count) {
-            let perZone = Dictionary(grouping: left, by: \.zone).mapValues(\.count)
-            func rank(_ entry: MachineEntry) -> (Int, Int, Int, Int, Int, Int) {
-                let isCreated = entry.providerID != nil || input.seen.machines[entry.name] != nil
-                let differs = scope.reason(entry, differs: context.difference(entry)) != nil
-                return (
-                    dead.contains(entry.name) ? 0 : 1, input.protected.contains(entry.name) ? 1 : 0,
-                    Outdated.surplusRank(isCreated: isCreated, differs: differs, scope: scope), spec.zones.contains(entry.zone) ? 1 : 0,
-                    -(perZone[entry.zone] ?? 0), entry.ordinal
-                )
-            }
-            guard let victim = left.min(by: { rank($0) < rank($1) }) else { break }
+        while staying.count > context.countToKeep {
+            let zoneSizes = Dictionary(grouping: staying, by: \.zone).mapValues(\.count)
+            let lowest = staying.min { rank($0, zoneSizes: zoneSizes) < rank($1, zoneSizes: zoneSizes) }
+            guard let victim = lowest else { break }
             victims.append(victim)
-            left.removeAll { $0.name == victim.name }
+            staying.removeAll { $0.name == victim.name }
         }
         return victims
     }
@@ -271,7 +345,9 @@ private struct Context {
     init(_ input: PlanningInput, scope: ChangeScope) {
         self.input = input
         self.scope = scope
-        let entries = input.state.machines.controlPlane.filter { !input.discarded.contains($0.name) }.sorted { $0.ordinal < $1.ordinal }
+        let entries = input.state.machines.controlPlane
+            .filter { !input.discarded.contains($0.name) }
+            .sorted { $0.ordinal < $1.ordinal }
         lost = entries.filter { ControlPlaneRules.isLost($0, input) }
         remaining = entries.filter { !ControlPlaneRules.isLost($0, input) }
         members = ControlPlaneRules.memberNames(input)
@@ -280,17 +356,36 @@ private struct Context {
 
     var spec: ControlPlaneSpec { input.desired.spec.controlPlane }
 
+    /// The number of machines above which the others are surplus. The last machine never is.
+    var countToKeep: Int { max(1, spec.count) }
+
     /// Whether a lost machine may still be a member. Repair comes first and is never combined with another membership change. A lost
     /// machine that is no longer a member only needs its interrupted removal finished.
     var needsRepair: Bool { lost.contains { members?.contains($0.name) != false } }
 
     /// Returns whether the machine is a member whose etcd isn't running.
-    func isDead(_ machine: Retirement) -> Bool { machine.condition.isDeadMember && members?.contains(machine.entry.name) == true }
+    func isDead(_ machine: Retirement) -> Bool {
+        machine.condition.isDeadMember && members?.contains(machine.entry.name) == true
+    }
+
+    /// Returns whether the machine has to be started before it is removed. No member can leave without a quorum, and a stopped one may be
+    /// needed for it.
+    func mayBeNeededForQuorum(_ entry: MachineEntry) -> Bool {
+        let isStopped = input.seen.machines[entry.name]?.status == .stopped
+        return isStopped && members == nil && ControlPlaneRules.mark(input).isInitialised
+    }
 
     func isUnlisted(_ entry: MachineEntry) -> Bool { hosts?.lists(entry.design) == false }
 
     /// Returns the field in which the machine differs from the spec.
     func difference(_ entry: MachineEntry) -> Reason? { Outdated.reason(entry, spec, input.desired.spec) }
+
+    func reasonForRemoving(_ entry: MachineEntry) -> Reason {
+        if isUnlisted(entry) {
+            return .unlisted(entry)
+        }
+        return scope.reason(entry, differs: difference(entry)) ?? Reason("control plane", old: "above the count")
+    }
 
     func retirement(_ entry: MachineEntry, _ reason: Reason) -> Retirement {
         Retirement(MachineSituation(entry.design, input: input), entry, reason: reason)

@@ -21,6 +21,7 @@ struct InPlaceChange {
         let entry = machine.entry
         self.machine = machine
         self.instanceType = instanceType == entry.instanceType ? nil : instanceType
+
         // Some binaries may be from another release, so nothing may start until all are installed.
         let lacksNode = input.knowsWorkload && input.seen.nodes[entry.name] == nil
         let isUnfinished = entry.isUpgrading == true || lacksNode
@@ -47,7 +48,9 @@ struct InPlaceChange {
     /// The machine after its start, if the change has to wait for that.
     var started: DesiredMachine {
         var design = machine.entry.design
-        if machine.method == .unlist { design.instanceType = instanceType ?? design.instanceType }
+        if machine.method == .unlist, let instanceType {
+            design.instanceType = instanceType
+        }
         return design
     }
 }

@@ -7,13 +7,13 @@ struct MachineAllocator {
     private let role: MachineRole
     private let zones: [String]
     /// The zones that get no new machine, unless that leaves none.
-    private let full: Set<String>
+    private let fullZones: Set<String>
     private let instanceType: String
     private let market: MachineMarket?
     /// A pool whose surplus machines wait for a rolling update, so that lowering its count frees no pod range.
     private var waitingPool: String?
-    private var ordinal: Int
-    private var perZone: [String: Int]
+    private var lastOrdinal: Int
+    private var zoneSizes: [String: Int]
     /// The hosts available for new machines, or nil if the cloud creates machines.
     private var hosts: ArraySlice<HostSpec>?
 
@@ -26,23 +26,44 @@ struct MachineAllocator {
         self.pool = pool
         self.role = role
         self.zones = zones
-        // A zone without spot capacity is still open to on-demand machines.
-        full = market == nil ? input.avoidedZones : input.fullZones[pool] ?? []
         self.instanceType = instanceType
         self.market = market
-        let tag = input.observation.cloud.network?.tags[Tag.highWaterPrefix + pool].flatMap { Int($0) }
-        ordinal = max(input.state.highWater[pool] ?? 0, tag ?? 0)
-        perZone = Dictionary(zones.map { ($0, 0) }, uniquingKeysWith: { first, _ in first })
-        for zone in occupied { perZone[zone]? += 1 }
+        // A zone without spot capacity is still open to on-demand machines.
+        if market == nil {
+            fullZones = input.avoidedZones
+        } else {
+            fullZones = input.fullZones[pool] ?? []
+        }
+
+        let recordedOrdinal = input.state.highWater[pool] ?? 0
+        let tag = input.observation.cloud.network?.tags[Tag.highWaterPrefix + pool]
+        let taggedOrdinal = tag.flatMap { Int($0) } ?? 0
+        lastOrdinal = max(recordedOrdinal, taggedOrdinal)
+
+        zoneSizes = Dictionary(zones.map { ($0, 0) }, uniquingKeysWith: { first, _ in first })
+        for zone in occupied {
+            zoneSizes[zone]? += 1
+        }
+
         hosts = input.spares(of: pool)?[...]
-        guard role == .controlPlane else { return }
-        var types: [String: [String]] = [:]
-        for (_, entry) in input.state.machines { types[entry.pool, default: []].append(entry.instanceType) }
+        if role == .controlPlane {
+            waitingPool = Self.poolWaitingForRoll(input)
+        }
+    }
+
+    /// Returns the first pool that has more machines of a former instance type than its count.
+    private static func poolWaitingForRoll(_ input: PlanningInput) -> String? {
+        var typesByPool: [String: [String]] = [:]
+        for (_, entry) in input.state.machines {
+            typesByPool[entry.pool, default: []].append(entry.instanceType)
+        }
+
         let waiting = input.desired.spec.pools.first { spec in
             let wanted = spec.instanceTypes
-            return (types[spec.name] ?? []).count { !wanted.contains($0) } > spec.count
+            let withFormerType = typesByPool[spec.name, default: []].count { !wanted.contains($0) }
+            return withFormerType > spec.count
         }
-        waitingPool = waiting?.name
+        return waiting?.name
     }
 
     /// The number of machines that can still be added. A host that moves to this pool isn't free until its old machine is deleted.
@@ -54,10 +75,14 @@ struct MachineAllocator {
     /// Returns the zone for a machine's replacement: the same one, or nil for the emptiest. The replacement moves if the zone is no longer
     /// in the spec, or if moving balances the zones and no volume ties its pods to the old one.
     mutating func zone(replacing machine: MachineEntry, input: PlanningInput) -> String? {
-        guard let count = perZone[machine.zone] else { return nil }
-        let fewest = perZone.filter { !full.contains($0.key) }.values.min() ?? count
-        guard hosts == nil, count > fewest + 1, !input.seen.boundMachines.contains(machine.name) else { return machine.zone }
-        perZone[machine.zone] = count - 1
+        guard let size = zoneSizes[machine.zone] else { return nil }
+
+        let openZones = zoneSizes.filter { !fullZones.contains($0.key) }
+        let smallestSize = openZones.values.min() ?? size
+        let movingBalancesZones = hosts == nil && size > smallestSize + 1
+        guard movingBalancesZones, !input.seen.boundMachines.contains(machine.name) else { return machine.zone }
+
+        zoneSizes[machine.zone] = size - 1
         return nil
     }
 
@@ -67,35 +92,49 @@ struct MachineAllocator {
     mutating func next(
         zone: String? = nil, after predecessors: PodRanges.Predecessors = .lost, ranges: inout PodRanges
     ) throws -> DesiredMachine {
-        let open = zones.filter { !full.contains($0) }
-        let zone: String? = zone.flatMap { full.contains($0) ? nil : $0 }
-        let emptiest = (open.isEmpty ? zones : open).min { perZone[$0, default: 0] < perZone[$1, default: 0] }
         guard room > 0 else {
             throw SlipwayError(
                 .refused, doing: "planning pool '\(pool)'", cause: "all of its hosts are taken", hint: "list another host in the spec")
         }
+
         let host = hosts?.popFirst()
-        guard let chosen = host?.zoneName ?? zone ?? emptiest else {
+        let requested: String? = zone.flatMap { fullZones.contains($0) ? nil : $0 }
+        guard let chosen = host?.zoneName ?? requested ?? emptiestZone else {
             throw SlipwayError(.bug, doing: "planning pool '\(pool)'", cause: "the pool has no zones")
         }
-        if zone == nil { perZone[chosen, default: 0] += 1 }
-        ordinal += 1
+        if requested == nil {
+            zoneSizes[chosen, default: 0] += 1
+        }
+
+        lastOrdinal += 1
+        let name = MachineName.text(cluster: cluster, pool: pool, zone: chosen, ordinal: lastOrdinal)
         let range = try ranges.take(after: predecessors, remedy: remedy(predecessors))
         var design = DesiredMachine(
-            name: MachineName.text(cluster: cluster, pool: pool, zone: chosen, ordinal: ordinal), pool: pool, zone: chosen, role: role,
-            ordinal: ordinal, instanceType: instanceType, market: market, podCIDR: range)
+            name: name, pool: pool, zone: chosen, role: role, ordinal: lastOrdinal, instanceType: instanceType, market: market,
+            podCIDR: range)
         design.host = host
         return design
+    }
+
+    private var emptiestZone: String? {
+        let openZones = zones.filter { !fullZones.contains($0) }
+        let candidates = openZones.isEmpty ? zones : openZones
+        return candidates.min { zoneSizes[$0, default: 0] < zoneSizes[$1, default: 0] }
     }
 
     /// Returns the hint for an exhausted pod range, which can't be enlarged.
     private func remedy(_ predecessors: PodRanges.Predecessors) -> Advice {
         switch (role, predecessors) {
-        case (.worker, .replaced): "delete old machines before creating new ones: spec.pools[\(pool)].update.maxSurge: 0"
+        case (.worker, .replaced):
+            "delete old machines before creating new ones: spec.pools[\(pool)].update.maxSurge: 0"
         case (.controlPlane, .replaced):
-            waitingPool.map { "set spec.pools[\($0)].instanceType back, run \(slipway: "update cluster \(cluster)"), then change it again" }
-                ?? "free a pod range first: lower spec.pools[].count, then run \(slipway: "update cluster \(cluster)")"
-        default: "old machines keep their pod ranges until the new ones are ready: change spec.pools[].count in several steps"
+            if let waitingPool {
+                "set spec.pools[\(waitingPool)].instanceType back, run \(slipway: "update cluster \(cluster)"), then change it again"
+            } else {
+                "free a pod range first: lower spec.pools[].count, then run \(slipway: "update cluster \(cluster)")"
+            }
+        default:
+            "old machines keep their pod ranges until the new ones are ready: change spec.pools[].count in several steps"
         }
     }
 }

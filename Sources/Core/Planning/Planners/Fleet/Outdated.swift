@@ -11,7 +11,8 @@ struct Outdated {
     ///   - cluster: The spec with the cluster-wide machine settings.
     ///   - acceptingFallback: Whether an on-demand machine is up to date in a spot pool that may fall back.
     static func reason(_ entry: MachineEntry, _ spec: PoolSpec, _ cluster: ClusterSpec, acceptingFallback: Bool = false) -> Reason? {
-        let market: MachineMarket? = acceptingFallback && spec.fallsBackToOnDemand ? entry.market : spec.market
+        let acceptsAnyMarket = acceptingFallback && spec.fallsBackToOnDemand
+        let market: MachineMarket? = acceptsAnyMarket ? entry.market : spec.market
         let type: String = spec.instanceTypes.contains(entry.instanceType) ? entry.instanceType : spec.instanceType
         return reason(entry, zones: spec.zones, instanceType: type, market: market, cluster)
     }
@@ -27,7 +28,9 @@ struct Outdated {
     private static func reason(
         _ entry: MachineEntry, zones: [String], instanceType: String, market: MachineMarket?, _ cluster: ClusterSpec
     ) -> Reason? {
-        if entry.instanceType != instanceType { return Reason("instanceType", old: entry.instanceType, new: instanceType) }
+        if entry.instanceType != instanceType {
+            return Reason("instanceType", old: entry.instanceType, new: instanceType)
+        }
         return differenceBesidesType(entry, zones: zones, market: market, cluster)
     }
 
@@ -40,8 +43,12 @@ struct Outdated {
     private static func differenceBesidesType(_ entry: MachineEntry, zones: [String], market: MachineMarket?, _ cluster: ClusterSpec)
         -> Reason?
     {
-        if entry.market != market { return Reason("spot", old: String(entry.market == .spot), new: String(market == .spot)) }
-        if !zones.contains(entry.zone) { return Reason("zones", old: entry.zone, new: zones.joined(separator: ", ")) }
+        if entry.market != market {
+            return Reason("spot", old: String(entry.market == .spot), new: String(market == .spot))
+        }
+        if !zones.contains(entry.zone) {
+            return Reason("zones", old: entry.zone, new: zones.joined(separator: ", "))
+        }
         if let version = entry.version {
             return Reason("kubernetesVersion", old: "\(version)", new: cluster.kubernetesVersion.map { "\($0)" })
         }
@@ -74,8 +81,12 @@ struct Outdated {
     /// Ranks surplus machines, with the lowest removed first. A rolling update keeps the replacements it intended, while other commands
     /// prefer to keep running machines.
     static func surplusRank(isCreated: Bool, differs: Bool, scope: ChangeScope) -> Int {
-        if case .roll = scope { return differs ? (isCreated ? 1 : 0) : 2 }
-        return isCreated ? (differs ? 1 : 2) : 0
+        if scope.isRoll {
+            guard differs else { return 2 }
+            return isCreated ? 1 : 0
+        }
+        guard isCreated else { return 0 }
+        return differs ? 1 : 2
     }
 }
 
@@ -88,24 +99,28 @@ extension PoolSpec {
 }
 
 extension PlanningInput {
-    /// Returns whether the machine was requested but never created, with an instance type or a zone that is no longer in the spec. The cloud
-    /// may have refused that, so it isn't requested again.
+    /// Returns whether the machine was requested but never created, with an instance type or a zone that is no longer in the spec. The
+    /// cloud may have refused that, so it isn't requested again.
     func isSuperseded(_ entry: MachineEntry, by instanceTypes: [String], in zones: [String]) -> Bool {
         guard entry.providerID == nil, seen.machines[entry.name] == nil else { return false }
+
+        let hasFormerType = !instanceTypes.contains(entry.instanceType)
         // A host's zone comes from its own line, which `isAbandoned` compares.
-        return !instanceTypes.contains(entry.instanceType) || entry.host == nil && !zones.contains(entry.zone)
+        let hasFormerZone = entry.host == nil && !zones.contains(entry.zone)
+        return hasFormerType || hasFormerZone
     }
 }
 
 extension ChangeScope {
     func rolls(_ entry: MachineEntry, differs: Reason?) -> Bool {
-        if case .roll(let selection) = self { selection.reason(entry, differs: differs) != nil } else { false }
+        guard case .roll(let selection) = self else { return false }
+        return selection.reason(entry, differs: differs) != nil
     }
 
     /// Returns why a machine is selected for rolling or differs from the spec, or nil if neither applies.
     func reason(_ entry: MachineEntry, differs: Reason?) -> Reason? {
-        if case .roll(let selection) = self, let chosen = selection.reason(entry, differs: differs) { return chosen }
-        return differs
+        guard case .roll(let selection) = self else { return differs }
+        return selection.reason(entry, differs: differs) ?? differs
     }
 }
 
@@ -116,7 +131,8 @@ extension RollSelection {
         guard includes(entry) else { return nil }
         return switch self {
         case .differing, .pool, .role: differs
-        case .upTo(let ordinals, _) where entry.ordinal > ordinals[entry.pool] ?? 0: differs
+        // The forced update doesn't apply to machines that were created after it started.
+        case .upTo(let lastOrdinals, _) where entry.ordinal > lastOrdinals[entry.pool, default: 0]: differs
         case .machine, .all, .every, .upTo: differs ?? Reason("asked for", new: "a new machine")
         }
     }

@@ -1,6 +1,9 @@
 import ClusterModel
 
 /// The machines of a worker pool to keep, create and delete, in order.
+///
+/// This type decides which machines are rolled and in which order, `RollBudget` how many at a time, and `WorkerRollStage` which steps wait
+/// for which. The comment on `WorkerRollStage` has a worked example.
 struct PoolChanges {
     let pool: String
     /// Whether the pool is in the spec. If not, its machines can only be started, because their desired content is unknown.
@@ -36,7 +39,7 @@ struct PoolChanges {
     /// Whether the first replacement runs alone until the cluster validates.
     private(set) var needsCanary = false
     /// The number of other machines that must be ready before one is cordoned.
-    private(set) var least = 0
+    private(set) var minAvailable = 0
 
     /// All machines that exist once the plan is applied, including old ones that stay for now.
     var machines: [DesiredMachine] { kept + added + swaps.map(\.new) }
@@ -53,103 +56,155 @@ struct PoolChanges {
         self.pool = pool
         isInSpec = spec != nil
         count = spec?.count ?? 0
-        var members: [Member] = []
-        for (name, entry) in input.state.machines where entry.pool == pool && !input.discarded.contains(name) {
-            members.append(Member(entry, spec: spec, input: input))
-        }
-        members.sort { $0.entry.design.ordinal < $1.entry.design.ordinal }
-        let all = members
 
-        try members.compactMap(\.situation.record).refuseUnknown()
+        let all = PoolMember.all(in: pool, spec: spec, input: input)
+        try all.compactMap(\.situation.record).refuseUnknown()
 
-        let lost = members.filter(\.situation.isLost)
-        members.removeAll(where: \.situation.isLost)
+        // Each step below takes the machines that it deals with out of `members`. The rest stay as they are.
+        var members = all.filter { !$0.situation.isLost }
         guard scope != .start else {
             kept = members.filter { $0.entry.providerID != nil }.map(\.situation.design)
             return
         }
-        self.lost = lost.map {
-            $0.retirement(Reason("machine", old: "lost: " + $0.entry.absence(inCloud: "its cloud no longer has it")))
-        }
 
+        retireLost(among: all)
         removeUnneeded(from: &members, input: input)
         if scope.removes {
-            let moving = removeUnlisted(from: &members, input: input, ranges: &ranges)
+            let movingLater = removeUnlisted(from: &members, input: input, ranges: &ranges)
             removeSurplus(from: &members, formerCount: all.count, spec: spec, scope: scope, ranges: &ranges)
-            members += moving
+            members += movingLater
         } else {
             members.removeAll { input.isAbandoned($0.entry) }
         }
         removeSuperseded(from: &members, spec: spec, input: input, scope: scope, ranges: &ranges)
-        least = max(0, count - members.count { !$0.isHealthy })
+
+        let unhealthy = members.count { !$0.isHealthy }
+        minAvailable = max(0, count - unhealthy)
+
         if let spec {
-            var names = MachineAllocator(
-                pool, role: .worker, zones: spec.zones, instanceType: spec.instanceType,
-                market: spec.fallsBack(from: input.fullZones) ? nil : spec.market, input: input, occupied: members.map(\.entry.zone))
-            try addMissing(besides: members, among: all, spec: spec, input: input, scope: scope, names: &names, ranges: &ranges)
-            for index in added.indices { added[index].version = heldVersion }
+            var allocator = MachineAllocator(for: pool, spec: spec, staying: members, input: input)
+            try addMissing(besides: members, among: all, spec: spec, input: input, scope: scope, allocator: &allocator, ranges: &ranges)
+            for index in added.indices {
+                added[index].version = heldVersion
+            }
+
             outdated = Self.outdatedMachines(in: members, spec: spec, input: input)
             if case .roll(let selection) = scope, deferral == nil {
-                try roll(&members, selection: selection, spec: spec, input: input, names: &names, ranges: &ranges)
+                try roll(&members, selection: selection, spec: spec, input: input, allocator: &allocator, ranges: &ranges)
             }
         }
         kept = members.map(\.situation.design) + changes.map(\.design) + started
     }
 
+    // MARK: Removing machines
+
+    private mutating func retireLost(among all: [PoolMember]) {
+        for member in all where member.situation.isLost {
+            let absence = member.entry.absence(inCloud: "its cloud no longer has it")
+            lost.append(member.retirement(Reason("machine", old: "lost: " + absence)))
+        }
+    }
+
     /// Retires the machines that cluster-autoscaler has chosen.
-    private mutating func removeUnneeded(from members: inout [Member], input: PlanningInput) {
+    private mutating func removeUnneeded(from members: inout [PoolMember], input: PlanningInput) {
         for member in members where input.unneeded.contains(member.entry.name) {
             leaving.append(member.retirement(Reason("cluster-autoscaler", old: "no longer needs it")))
         }
         members.removeAll { input.unneeded.contains($0.entry.name) }
     }
 
+    /// Removes from `members` the machines whose hosts are no longer listed, or are listed differently.
+    /// - Returns: Those that stay for now. Hosts that rejoin this or another pool leave one per plan.
+    private mutating func removeUnlisted(from members: inout [PoolMember], input: PlanningInput, ranges: inout PodRanges) -> [PoolMember] {
+        guard members.contains(where: { $0.entry.host != nil }) else { return [] }
+
+        let poolHosts = PoolHosts(pool, of: input.desired.spec)
+        let clusterHosts = input.desired.spec.listedHosts
+        func isUnlisted(_ member: PoolMember) -> Bool {
+            poolHosts?.lists(member.entry.design) != true
+        }
+        func rejoins(_ member: PoolMember) -> Bool {
+            guard member.isCreated, let host = member.entry.host else { return false }
+            return clusterHosts[host.address] != nil
+        }
+
+        var movingLater: [PoolMember] = []
+        var isOneMoving = false
+        for member in members where isUnlisted(member) {
+            if rejoins(member) {
+                guard !isOneMoving else {
+                    movingLater.append(member)
+                    continue
+                }
+                isOneMoving = true
+            }
+            retire(member, reason: .unlisted(member.entry), ranges: &ranges)
+        }
+        members.removeAll(where: isUnlisted)
+
+        if !movingLater.isEmpty {
+            deferral = .hostInUse
+        }
+        return movingLater
+    }
+
     /// Retires the machines above the pool's count.
     private mutating func removeSurplus(
-        from members: inout [Member], formerCount: Int, spec: PoolSpec?, scope: ChangeScope, ranges: inout PodRanges
+        from members: inout [PoolMember], formerCount: Int, spec: PoolSpec?, scope: ChangeScope, ranges: inout PodRanges
     ) {
-        guard members.count > count || spec?.scales == true else { return }
+        let isAutoscaled = spec?.scales == true
+        guard members.count > count || isAutoscaled else { return }
+
         let names = Set(members.map(\.entry.name))
         let replaced: [String] = members.compactMap(\.entry.replaces).filter { names.contains($0) }
-        // If the surplus only comes from a rolling update, keep unreachable hosts that have no replacement, because they can't be released.
-        let isOfRoll = members.count - count <= replaced.count
-        let candidates = members.filter { !isOfRoll || !$0.situation.isSilentWorker || replaced.contains($0.entry.name) }
-        var victims: [Member] = spec?.scales == true ? Self.oneOfEachPair(in: members, scope: scope) : []
-        let paired = Set(victims.map(\.entry.name))
-        let unpaired = candidates.filter { !paired.contains($0.entry.name) }
-        victims += Self.surplus(of: unpaired, count: max(0, count - (members.count - candidates.count)), scope: scope)
+        var victims = PoolSurplus(scope: scope).choose(from: members, keeping: count, replaced: replaced, isAutoscaled: isAutoscaled)
         succeeded = min(victims.count, replaced.count)
-        if let spec { keepUntilRolled(&victims, of: members, spec: spec, scope: scope) }
-        let going = Set(victims.map(\.entry.name))
-        members.removeAll { going.contains($0.entry.name) }
-        let reason =
-            spec == nil
-            ? Reason("spec.pools", old: pool, new: "removed")
-            : Reason("spec.pools[\(pool)].count", old: "\(formerCount)", new: "\(count)")
+        if let spec {
+            keepUntilRolled(&victims, of: members, spec: spec, scope: scope)
+        }
+
+        let victimNames = Set(victims.map(\.entry.name))
+        members.removeAll { victimNames.contains($0.entry.name) }
+
+        let specChange =
+            if spec == nil {
+                Reason("spec.pools", old: pool, new: "removed")
+            } else {
+                Reason("spec.pools[\(pool)].count", old: "\(formerCount)", new: "\(count)")
+            }
         for victim in victims {
-            leaving.append(victim.retirement(scope.reason(victim.entry, differs: victim.outdated) ?? reason))
-            if !victim.isCreated { ranges.release(victim.entry.podCIDR, by: .lost) }
+            let reason = scope.reason(victim.entry, differs: victim.outdated) ?? specChange
+            retire(victim, reason: reason, ranges: &ranges)
         }
     }
 
     /// Moves victims to `waiting` when the pool shrinks and changes instance type. The new type has to be in service first, which takes a
     /// rolling update.
-    private mutating func keepUntilRolled(_ victims: inout [Member], of members: [Member], spec: PoolSpec, scope: ChangeScope) {
-        func isOfAnotherSize(_ member: Member) -> Bool { !spec.instanceTypes.contains(member.entry.instanceType) }
-        let going = Set(victims.map(\.entry.name))
-        let staying = members.filter { !going.contains($0.entry.name) }
-        guard staying.contains(where: { isOfAnotherSize($0) && !scope.rolls($0.entry, differs: $0.outdated) }) else { return }
-        waiting = victims.dropFirst(succeeded).filter { $0.serves && isOfAnotherSize($0) }.map(\.entry.name)
-        let stays = Set(waiting)
-        victims.removeAll { stays.contains($0.entry.name) }
+    private mutating func keepUntilRolled(_ victims: inout [PoolMember], of members: [PoolMember], spec: PoolSpec, scope: ChangeScope) {
+        func hasOldType(_ member: PoolMember) -> Bool {
+            !spec.instanceTypes.contains(member.entry.instanceType)
+        }
+
+        let victimNames = Set(victims.map(\.entry.name))
+        let staying = members.filter { !victimNames.contains($0.entry.name) }
+        let oldTypeRemains = staying.contains { hasOldType($0) && !scope.rolls($0.entry, differs: $0.outdated) }
+        guard oldTypeRemains else { return }
+
+        let unreplaced = victims.dropFirst(succeeded)
+        waiting = unreplaced.filter { $0.serves && hasOldType($0) }.map(\.entry.name)
+        let waitingNames = Set(waiting)
+        victims.removeAll { waitingNames.contains($0.entry.name) }
     }
 
     /// Sets aside the machines that were requested with a former instance type or zone, and never created.
     private mutating func removeSuperseded(
-        from members: inout [Member], spec: PoolSpec?, input: PlanningInput, scope: ChangeScope, ranges: inout PodRanges
+        from members: inout [PoolMember], spec: PoolSpec?, input: PlanningInput, scope: ChangeScope, ranges: inout PodRanges
     ) {
         guard let spec else { return }
-        func isSuperseded(_ member: Member) -> Bool { input.isSuperseded(member.entry, by: spec.instanceTypes, in: spec.zones) }
+        func isSuperseded(_ member: PoolMember) -> Bool {
+            input.isSuperseded(member.entry, by: spec.instanceTypes, in: spec.zones)
+        }
+
         for member in members where isSuperseded(member) && scope.removes {
             leaving.append(member.retirement(member.outdated ?? Reason("instanceType")))
             ranges.release(member.entry.podCIDR, by: .lost)
@@ -157,38 +212,69 @@ struct PoolChanges {
         members.removeAll(where: isSuperseded)
     }
 
+    /// Adds the machine to `leaving`. If it was never created, any new machine may take its pod range.
+    private mutating func retire(_ member: PoolMember, reason: Reason, ranges: inout PodRanges) {
+        leaving.append(member.retirement(reason))
+        if !member.isCreated {
+            ranges.release(member.entry.podCIDR, by: .lost)
+        }
+    }
+
+    // MARK: Adding machines
+
     /// - Parameter all: All of the pool's machines, including those that are lost or leaving.
     private mutating func addMissing(
-        besides members: [Member], among all: [Member], spec: PoolSpec, input: PlanningInput, scope: ChangeScope,
-        names: inout MachineAllocator, ranges: inout PodRanges
+        besides members: [PoolMember], among all: [PoolMember], spec: PoolSpec, input: PlanningInput, scope: ChangeScope,
+        allocator: inout MachineAllocator, ranges: inout PodRanges
     ) throws {
-        let lacking = max(0, count - members.count)
-        // In an autoscaled pool, a new machine increases the size unless it replaces a lost one, from any zone, that has no replacement
-        // yet.
-        let followed: Set<String> = spec.scales ? Set(all.compactMap { $0.entry.design.replaces }) : []
-        let vacant: [DesiredMachine] = lost.reversed().map(\.entry.design).filter { (design: DesiredMachine) -> Bool in
-            !followed.contains(design.name) && !input.unreplaced.contains(design.name)
-        }
-        var replaceable: [String: [DesiredMachine]] = Dictionary(grouping: vacant) { spec.scales ? "" : $0.zone }
-        if scope.removes, lacking > names.room {
+        let missing = max(0, count - members.count)
+        if scope.removes, missing > allocator.room {
             deferral = .hostInUse
             // A host has to leave before its replacement can join, so the pool is short in between.
-            least = max(0, least - (lacking - names.room))
+            let shortfall = missing - allocator.room
+            minAvailable = max(0, minAvailable - shortfall)
         }
+
+        // In an autoscaled pool, a new machine increases the size unless it replaces a lost one, from any zone, that has no replacement
+        // yet.
+        func group(of design: DesiredMachine) -> String {
+            spec.scales ? "" : design.zone
+        }
+        let alreadyReplaced: Set<String> = spec.scales ? Set(all.compactMap(\.entry.design.replaces)) : []
+        let lostToReplace: [DesiredMachine] = lost.reversed().map(\.entry.design).filter { design in
+            !alreadyReplaced.contains(design.name) && !input.unreplaced.contains(design.name)
+        }
+        var lostByGroup = Dictionary(grouping: lostToReplace, by: group(of:))
+
         // A new machine can also replace an unlisted host. Otherwise each retry of that host's drain would claim another spare.
-        let listed = PoolHosts(pool, of: input.desired.spec)
-        let going: [DesiredMachine] = spec.scales ? leaving.map(\.entry.design) : []
-        var unlisted: [String] = going.filter { listed?.lists($0) == false && !followed.contains($0.name) }.map(\.name)
-        for index in 0..<min(names.room, scope == .repair ? min(lost.count, lacking) : lacking) {
-            var design = try names.next(ranges: &ranges)
-            design.replaces = replaceable[spec.scales ? "" : design.zone]?.popLast()?.name
+        var unlistedToReplace: [String] = []
+        if spec.scales {
+            unlistedToReplace = leavingUnlistedHosts(input: input).filter { !alreadyReplaced.contains($0) }
+        }
+
+        let wanted = scope == .repair ? min(lost.count, missing) : missing
+        for index in 0..<min(allocator.room, wanted) {
+            var design = try allocator.next(ranges: &ranges)
+            design.replaces = lostByGroup[group(of: design)]?.popLast()?.name
+
             // The first new machines fill the existing vacancies.
-            if design.replaces == nil, lacking - index <= unlisted.count { design.replaces = unlisted.popLast() }
+            let stillMissing = missing - index
+            if design.replaces == nil, stillMissing <= unlistedToReplace.count {
+                design.replaces = unlistedToReplace.popLast()
+            }
             added.append(design)
         }
     }
 
-    private static func outdatedMachines(in members: [Member], spec: PoolSpec, input: PlanningInput) -> [Outdated] {
+    /// Returns the names of the machines in `leaving` whose hosts the pool no longer lists.
+    private func leavingUnlistedHosts(input: PlanningInput) -> [String] {
+        guard let hosts = PoolHosts(pool, of: input.desired.spec) else { return [] }
+        return leaving.map(\.entry.design).filter { !hosts.lists($0) }.map(\.name)
+    }
+
+    // MARK: Rolling machines
+
+    private static func outdatedMachines(in members: [PoolMember], spec: PoolSpec, input: PlanningInput) -> [Outdated] {
         members.compactMap { member in
             guard let reason = member.outdated else { return nil }
             let isFallback = Outdated.reason(member.entry, spec, input.desired.spec, acceptingFallback: true) == nil
@@ -196,186 +282,160 @@ struct PoolChanges {
         }
     }
 
-    /// Removes from `members` the machines whose hosts are no longer listed, or are listed differently.
-    /// - Returns: Those that stay for now. Hosts that rejoin this or another pool leave one per plan.
-    private mutating func removeUnlisted(from members: inout [Member], input: PlanningInput, ranges: inout PodRanges) -> [Member] {
-        guard members.contains(where: { $0.entry.host != nil }) else { return [] }
-        let hosts = PoolHosts(pool, of: input.desired.spec)
-        let listed = input.desired.spec.listedHosts
-        var moving: [Member] = []
-        var hasMover = false
-        for member in members where hosts?.lists(member.entry.design) != true {
-            let moves = member.isCreated && member.entry.host.map { listed[$0.address] != nil } == true
-            if moves, hasMover {
-                moving.append(member)
-                continue
-            }
-            hasMover = hasMover || moves
-            leaving.append(member.retirement(.unlisted(member.entry)))
-            if !member.isCreated { ranges.release(member.entry.podCIDR, by: .lost) }
-        }
-        members.removeAll { hosts?.lists($0.entry.design) != true }
-        if !moving.isEmpty { deferral = .hostInUse }
-        return moving
-    }
-
-    /// Plans the rolling update, and removes the selected machines from `members`.
+    /// Plans the rolling update, and removes the selected machines from `members`, apart from those that can't be rolled now.
     private mutating func roll(
-        _ members: inout [Member], selection: RollSelection, spec: PoolSpec, input: PlanningInput, names: inout MachineAllocator,
+        _ members: inout [PoolMember], selection: RollSelection, spec: PoolSpec, input: PlanningInput, allocator: inout MachineAllocator,
         ranges: inout PodRanges
     ) throws {
-        let chosen = members.compactMap { member in selection.reason(member.entry, differs: member.outdated).map { (member, $0) } }
-        for machine in leaving.prefix(succeeded) where machine.method != .unlist { ranges.release(machine.entry.podCIDR, by: .replaced) }
-        guard !chosen.isEmpty else {
+        for machine in leaving.prefix(succeeded) where machine.method != .unlist {
+            ranges.release(machine.entry.podCIDR, by: .replaced)
+        }
+
+        let selected = members.compactMap { SelectedMember($0, by: selection) }
+        guard !selected.isEmpty else {
             // Machines that an earlier rolling update replaced are removed under the same budget.
-            if succeeded > 0 { budget = try RollBudget(spec.update, count: count, unhealthy: 0, pool: pool, cluster: input.state.name) }
+            if succeeded > 0 {
+                budget = try RollBudget(spec.update, count: count, unhealthy: 0, pool: pool, cluster: input.state.name)
+            }
             return
         }
-        let rolled = Set(chosen.map(\.0.entry.name))
-        members.removeAll { rolled.contains($0.entry.name) }
+        let selectedNames = Set(selected.map(\.member.entry.name))
+        members.removeAll { selectedNames.contains($0.entry.name) }
+        let budget = try setLimits(rolling: selected.map(\.member), besides: members, spec: spec, input: input)
+
+        for (position, machine) in Self.inRollOrder(selected).enumerated() {
+            let member = machine.member
+            if member.canChangeInPlace(to: spec, input: input) {
+                changeInPlace(machine, spec: spec, input: input, staying: &members)
+            } else if member.situation.isSilentWorker {
+                // An unreachable host can't be released.
+                members.append(member)
+            } else if allocator.room == 0 {
+                // The host that one swap frees is the next plan's spare.
+                members.append(member)
+                deferral = .hostInUse
+            } else {
+                try replace(machine, style: budget.style(position), input: input, allocator: &allocator, ranges: &ranges)
+            }
+        }
+
+        // A selected machine that is waiting for a spare doesn't prove that new machines work.
+        let isSpecProven = members.contains { $0.isHealthy && $0.outdated == nil && !selectedNames.contains($0.entry.name) }
+        needsCanary = !isSpecProven
+
+        let rolled = Set(swaps.map(\.old.entry.name) + changes.map(\.machine.entry.name) + started.map(\.name))
+        outdated.removeAll { rolled.contains($0.name) }
+    }
+
+    /// Sets `budget`, `broken` and `minAvailable` for a rolling update, and returns the budget.
+    private mutating func setLimits(
+        rolling selected: [PoolMember], besides others: [PoolMember], spec: PoolSpec, input: PlanningInput
+    ) throws -> RollBudget {
         // Stopped machines don't count, because they are started before any other is removed.
-        let unhealthy = members.count { !$0.isHealthy && $0.situation.condition.power != .stopped }
+        let unhealthy = others.count { !$0.isHealthy && $0.situation.condition.power != .stopped }
         let budget = try RollBudget(spec.update, count: count, unhealthy: unhealthy, pool: pool, cluster: input.state.name)
         self.budget = budget
-        least = max(0, count - max(budget.allowed, unhealthy))
-        // Don't wait for an unreachable host as long as another one is in service.
-        let silent = (members + chosen.map(\.0)).count { $0.situation.isSilentWorker && !$0.isHealthy }
-        if spec.update.strategy == .inPlace, (members + chosen.map(\.0)).count(where: \.serves) > 1 {
-            // A machine that an interrupted rolling update took down isn't broken, and still waits for its turn.
-            broken = Set(chosen.map(\.0).filter { $0.isFailing && !$0.situation.isReady && !$0.situation.isMarkedByRoll }.map(\.entry.name))
+
+        let all = others + selected
+        if spec.update.strategy == .inPlace, all.count(where: \.serves) > 1 {
+            broken = Set(selected.filter(\.isDownWithFault).map(\.entry.name))
         }
-        least = max(min(1, least), least - silent - broken.count)
-        // Machines that are out of service cost no capacity, so they go first, starting with down nodes, which block DaemonSets.
-        let idle = Dictionary(grouping: chosen.filter { !$0.0.serves }) { $0.0.situation.condition.isRemovedFirst }
-        var ordered = idle[true, default: []] + idle[false, default: []]
-        ordered += Self.zoneByZone(chosen.filter { $0.0.serves })
-        for (index, (member, reason)) in ordered.enumerated() {
-            // A machine that is only intended may already be launching with its original instance type.
-            if spec.update.strategy == .inPlace, member.entry.providerID != nil,
-                Outdated.canChangeInPlace(member.entry, spec, input.desired.spec)
-            {
-                let change = InPlaceChange(member.retirement(reason), instanceType: spec.instanceType, input: input)
-                switch change.turn {
-                case .now: changes.append(change)
-                case .afterStart:
-                    started.append(change.started)
-                    if change.started != change.design { deferral = .machineNotRunning }
-                case .never: members.append(member)
-                }
-                continue
-            }
-            // The host that one swap frees is the next plan's spare. An unreachable host can't be released.
-            let isSilent = member.situation.isSilentWorker
-            guard names.room > 0, !isSilent else {
-                members.append(member)
-                if !isSilent { deferral = .hostInUse }
-                continue
-            }
-            let zone = names.zone(replacing: member.entry, input: input)
-            let style = budget.style(index)
-            if style == .unavailable { ranges.releaseToNext(member.entry.podCIDR) }
-            var design = try names.next(zone: zone, after: .replaced, ranges: &ranges)
-            if style == .surge { ranges.release(member.entry.podCIDR, by: .replaced) }
-            design.replaces = member.entry.name
-            swaps.append(Swap(old: member.retirement(reason), new: design, style: style))
-            if input.reusesReleasedHosts, let host = member.entry.host { names.release(host) }
-        }
-        // A selected machine that is waiting for a spare doesn't prove that new machines work.
-        needsCanary = !members.contains { $0.isHealthy && $0.outdated == nil && !rolled.contains($0.entry.name) }
-        let done = Set(swaps.map(\.old.entry.name) + changes.map(\.machine.entry.name) + started.map(\.name))
-        outdated.removeAll { done.contains($0.name) }
+
+        let mayBeMissing = max(budget.allowed, unhealthy)
+        let required = max(0, count - mayBeMissing)
+        // Don't wait for an unreachable host or a broken machine as long as another one is in service.
+        let silent = all.count { $0.situation.isSilentWorker && !$0.isHealthy }
+        let attainable = required - silent - broken.count
+        minAvailable = required == 0 ? 0 : max(1, attainable)
+        return budget
     }
 
-    /// Interleaves the machines by zone, so that no zone loses all its old machines at once.
-    private static func zoneByZone(_ chosen: [(Member, Reason)]) -> [(Member, Reason)] {
-        let zones = Dictionary(grouping: chosen, by: \.0.entry.zone)
-        let order = zones.keys.sorted()
-        let longest = zones.values.map(\.count).max() ?? 0
-        return (0..<longest).flatMap { turn in
-            order.compactMap { zone in
-                zones[zone].flatMap { $0.indices.contains(turn) ? $0[turn] : nil }
+    /// Machines that are out of service cost no capacity, so they go first, starting with down nodes, which block DaemonSets. Those in
+    /// service follow, alternating between zones. Ties go to the oldest machine, because `selected` is in that order.
+    private static func inRollOrder(_ selected: [SelectedMember]) -> [SelectedMember] {
+        let outOfService = selected.filter { !$0.member.serves }
+        let down = outOfService.filter { $0.member.situation.condition.isRemovedFirst }
+        let idle = outOfService.filter { !$0.member.situation.condition.isRemovedFirst }
+        let inService = selected.filter(\.member.serves)
+        return down + idle + alternatingZones(inService)
+    }
+
+    /// Takes one machine from each zone in turn, in alphabetical order, so that no zone loses all its old machines at once.
+    private static func alternatingZones(_ machines: [SelectedMember]) -> [SelectedMember] {
+        let byZone = Dictionary(grouping: machines, by: \.member.entry.zone)
+        let queues = byZone.sorted { $0.key < $1.key }.map(\.value)
+        let rounds = queues.map(\.count).max() ?? 0
+
+        var ordered: [SelectedMember] = []
+        for round in 0..<rounds {
+            for queue in queues where round < queue.count {
+                ordered.append(queue[round])
             }
+        }
+        return ordered
+    }
+
+    /// - Parameter staying: Gets the machine back if it can't be changed.
+    private mutating func changeInPlace(_ machine: SelectedMember, spec: PoolSpec, input: PlanningInput, staying: inout [PoolMember]) {
+        let change = InPlaceChange(machine.retirement, instanceType: spec.instanceType, input: input)
+        switch change.turn {
+        case .now:
+            changes.append(change)
+        case .afterStart:
+            started.append(change.started)
+            if change.started != change.design {
+                deferral = .machineNotRunning
+            }
+        case .never:
+            staying.append(machine.member)
         }
     }
 
-    /// Chooses one machine to remove from each pair of a machine and its replacement. An autoscaled pool counts a pair as one, so removing
-    /// a third machine instead would shrink it permanently.
-    private static func oneOfEachPair(in members: [Member], scope: ChangeScope) -> [Member] {
-        var left: [String: Member] = members.keyed(by: \.entry.design.name)
-        var victims: [Member] = []
-        for successor in members {
-            guard let name = successor.entry.design.replaces, let old = left[name] else { continue }
-            for victim in surplus(of: [old, successor], count: 1, scope: scope) {
-                left[victim.entry.design.name] = nil
-                victims.append(victim)
-            }
-        }
-        return victims
-    }
+    private mutating func replace(
+        _ machine: SelectedMember, style: Swap.Style, input: PlanningInput, allocator: inout MachineAllocator, ranges: inout PodRanges
+    ) throws {
+        let old = machine.member.entry
+        let zone = allocator.zone(replacing: old, input: input)
 
-    /// Chooses the surplus machines. First come those never created and those that are outdated or selected (`Outdated.surplusRank`), since
-    /// their replacements may be the surplus. Next are those out of service, then the one with the fewest pods in the fullest zone. Ties go
-    /// to the newest, or the oldest when all are rolled. A machine with a local volume comes last, or last within its rank in a rolling
-    /// update, which replaces it anyway. A protected machine comes after all others.
-    private static func surplus(of members: [Member], count: Int, scope: ChangeScope) -> [Member] {
-        guard members.count > count else { return [] }
-        let isOfAll = if case .roll(.upTo) = scope { true } else { false }
-        let isRoll = if case .roll = scope { true } else { false }
-        func rank(_ member: Member, inZoneOf size: Int) -> (Int, Int, Int, Int, Int, Int) {
-            let order = Outdated.surplusRank(
-                isCreated: member.isCreated, differs: scope.reason(member.entry, differs: member.outdated) != nil, scope: scope)
-            let volume = member.hasVolume ? 1 : 0
-            let first = member.isProtected ? Int.max : isRoll ? order : volume
-            return (
-                first, isRoll ? volume : order, member.serves && !member.isFailing ? 1 : 0,
-                -size, member.pods, isOfAll ? member.entry.ordinal : -member.entry.ordinal
-            )
+        // The replacement can only reuse the old machine's pod range if that machine is deleted first.
+        var new: DesiredMachine
+        switch style {
+        case .unavailable:
+            ranges.releaseToNext(old.podCIDR)
+            new = try allocator.next(zone: zone, after: .replaced, ranges: &ranges)
+        case .surge:
+            new = try allocator.next(zone: zone, after: .replaced, ranges: &ranges)
+            ranges.release(old.podCIDR, by: .replaced)
         }
-        // The order within a zone is fixed, so only each zone's next candidate needs comparing.
-        var zones = Dictionary(grouping: members, by: \.entry.zone).mapValues { zone in
-            zone.sorted { rank($0, inZoneOf: 0) > rank($1, inZoneOf: 0) }
+        new.replaces = old.name
+        swaps.append(Swap(old: machine.retirement, new: new, style: style))
+
+        if input.reusesReleasedHosts, let host = old.host {
+            allocator.release(host)
         }
-        var victims: [Member] = []
-        while members.count - victims.count > count {
-            let next = zones.compactMap { zone, left in left.last.map { (zone: zone, rank: rank($0, inZoneOf: left.count)) } }
-            guard let zone = next.min(by: { $0.rank < $1.rank })?.zone, let victim = zones[zone]?.popLast() else { break }
-            victims.append(victim)
-        }
-        return victims
     }
 }
 
-/// A machine of a pool, with the facts that decide what happens to it.
-private final class Member {
-    let entry: MachineEntry
-    let situation: MachineSituation
-    /// The field in which the machine differs from its pool's spec.
-    let outdated: Reason?
-    /// Whether the machine exists, as opposed to only its intent.
-    var isCreated: Bool { entry.providerID != nil || situation.record != nil }
-    /// Whether the node accepts new pods. Removing one that doesn't costs no capacity.
-    let serves: Bool
-    /// Whether the node will accept pods if it is kept.
-    let isHealthy: Bool
-    /// Whether the machine is broken, even if its node still accepts pods. An unreachable host doesn't count, because it can't be released.
-    var isFailing: Bool { situation.isBroken && !situation.isSilentWorker }
-    /// The number of pods that a drain would move.
-    let pods: Int
-    /// Whether a persistent volume is on the machine's disk.
-    let hasVolume: Bool
-    let isProtected: Bool
+/// A machine that a rolling update applies to, and why.
+private struct SelectedMember {
+    let member: PoolMember
+    let reason: Reason
 
-    init(_ entry: MachineEntry, spec: PoolSpec?, input: PlanningInput) {
-        self.entry = entry
-        let situation = MachineSituation(entry.design, input: input)
-        self.situation = situation
-        serves = situation.condition.runsPods && situation.node?.unschedulable == false && !situation.condition.lacksKubelet
-        isHealthy = situation.willTakePods
-        pods = input.seen.pods[entry.name]?.count { DrainVerdict($0, options: DrainOptions()) != .leave } ?? 0
-        hasVolume = input.seen.volumeMachines.contains(entry.name)
-        isProtected = input.protected.contains(entry.name)
-        outdated = spec.flatMap { Outdated.reason(entry, $0, input.desired.spec, acceptingFallback: $0.fallsBack(from: input.fullZones)) }
+    /// Returns nil if the machine isn't rolled.
+    init?(_ member: PoolMember, by selection: RollSelection) {
+        guard let reason = selection.reason(member.entry, differs: member.outdated) else { return nil }
+        self.member = member
+        self.reason = reason
     }
 
-    func retirement(_ reason: Reason) -> Retirement { Retirement(situation, entry, reason: reason) }
+    var retirement: Retirement { member.retirement(reason) }
+}
+
+extension MachineAllocator {
+    fileprivate init(for pool: String, spec: PoolSpec, staying: [PoolMember], input: PlanningInput) {
+        let market: MachineMarket? = spec.fallsBack(from: input.fullZones) ? nil : spec.market
+        self.init(
+            pool, role: .worker, zones: spec.zones, instanceType: spec.instanceType, market: market, input: input,
+            occupied: staying.map(\.entry.zone))
+    }
 }

@@ -24,7 +24,16 @@ struct Retirement {
         isCreated = entry.providerID != nil || situation.record != nil
     }
 
-    var method: Method { condition.canBeDrained ? .drain : condition.mustBeStoppedFirst ? .stop : .unlist }
+    var method: Method {
+        if condition.canBeDrained {
+            .drain
+        } else if condition.mustBeStoppedFirst {
+            .stop
+        } else {
+            .unlist
+        }
+    }
+
     /// Whether logins work, so that services can be stopped gracefully.
     var isReached: Bool { condition.login != .failed }
 }

@@ -20,9 +20,15 @@ public struct RollRequest: Codable, Equatable, Sendable {
     /// The options of `rolling-update` that select these machines.
     var options: [String] {
         let force = isForced ? ["--force"] : []
-        if let pool { return ["--pool", pool] + force }
-        if let role { return ["--role", role.rawValue] + force }
-        if let machine { return ["--machine", machine] }
+        if let pool {
+            return ["--pool", pool] + force
+        }
+        if let role {
+            return ["--role", role.rawValue] + force
+        }
+        if let machine {
+            return ["--machine", machine]
+        }
         return isForced ? ["--all"] : []
     }
 }

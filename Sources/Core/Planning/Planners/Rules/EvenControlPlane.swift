@@ -4,7 +4,9 @@ public import ClusterModel
 public enum EvenControlPlane {
     /// Returns the spec's number of control plane hosts, if it is even.
     static func count(in spec: ClusterSpec) -> Int? {
-        spec.cloud.provider.traits.usesExistingHosts && spec.controlPlane.count.isMultiple(of: 2) ? spec.controlPlane.count : nil
+        guard spec.cloud.provider.traits.usesExistingHosts else { return nil }
+        let count = spec.controlPlane.count
+        return count.isMultiple(of: 2) ? count : nil
     }
 
     /// - Parameter existing: The size of the control plane so far, or zero if etcd hasn't formed.
@@ -23,22 +25,32 @@ public enum EvenControlPlane {
         guard let count = count(in: cluster.spec) else { return nil }
         let effect = count == 2 ? "the API is down whenever either is" : "it survives no more failures than with \(count - 1)"
         return (
-            "the control plane has \(count) nodes, so \(effect)",
-            "add a host to controlPlane.hosts, and set controlPlane.count to \(count + 1)"
+            cause: "the control plane has \(count) nodes, so \(effect)",
+            remedy: "add a host to controlPlane.hosts, and set controlPlane.count to \(count + 1)"
         )
     }
 
     /// Returns the warnings for a plan with these steps.
     static func warnings(for steps: [Step], _ input: PlanningInput) -> [Advice] {
         guard let risk = risk(of: input.desired) else { return [] }
-        let restarts: Set<Action.Name> = [.installContent, .handOverEtcd, .rebootMachine]
-        let mayStopEtcd = steps.contains { step in
-            restarts.contains(step.action.name) && input.state.machines[step.machineName]?.role == .controlPlane
-                && input.observation.hosts[step.machineName]?.facts?.services[.etcd] == "active"
+
+        var warnings: [Advice] = ["\(risk.cause); when you can, \(risk.remedy)"]
+        let needsEveryMember = count(in: input.desired.spec) == 2
+        if needsEveryMember, mayStopEtcd(steps, input) {
+            let outage: Advice =
+                "if etcd restarts or its host reboots, the API does not answer until it is back; "
+                + "in case it never is, take a backup first: \(slipway: "backup cluster \(input.state.name)")"
+            warnings.append(outage)
         }
-        let outage: Advice =
-            "if etcd restarts or its host reboots, the API does not answer until it is back; "
-            + "in case it never is, take a backup first: \(slipway: "backup cluster \(input.state.name)")"
-        return ["\(risk.cause); when you can, \(risk.remedy)"] + (mayStopEtcd && count(in: input.desired.spec) == 2 ? [outage] : [])
+        return warnings
+    }
+
+    private static func mayStopEtcd(_ steps: [Step], _ input: PlanningInput) -> Bool {
+        let restarts: Set<Action.Name> = [.installContent, .handOverEtcd, .rebootMachine]
+        return steps.contains { step in
+            guard restarts.contains(step.action.name) else { return false }
+            guard input.state.machines[step.machineName]?.role == .controlPlane else { return false }
+            return input.observation.hosts[step.machineName]?.facts?.services[.etcd] == "active"
+        }
     }
 }
