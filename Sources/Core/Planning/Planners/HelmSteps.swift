@@ -29,20 +29,27 @@ struct HelmSteps {
         guard !due.isEmpty else { return [] }
         let waiting = removeWaitingAddons(from: &plan)
         guard isTurn(of: plan) else {
-            let names = due.map(\.id).joined(separator: ", ")
-            if input.helmTurn == .never, input.knowsWorkload, [.update, .roll].contains(plan.intent) {
-                plan.warnings.append(
-                    "these Helm releases differ from the spec: \(names); to apply them: \(slipway: "update cluster \(input.state.name)")")
-            } else if input.helmTurn != .never, plan.intent == .create {
-                plan.notes = (plan.notes ?? []) + ["these Helm releases are planned afterwards: \(names)"]
-            }
+            mentionPostponedReleases(in: &plan)
             return []
         }
+
         var steps: [Step] = []
         for (id, status) in due {
-            steps.append(step(for: id, status, after: steps.last.map { [$0.id] } ?? prerequisites(in: plan)))
+            let after = steps.last.map { [$0.id] } ?? prerequisites(in: plan)
+            steps.append(step(for: id, status, after: after))
         }
         return steps + waiting
+    }
+
+    private func mentionPostponedReleases(in plan: inout Plan) {
+        let names = due.map(\.id).joined(separator: ", ")
+        if input.helmTurn == .never {
+            guard input.knowsWorkload, [.update, .roll].contains(plan.intent) else { return }
+            plan.warnings.append(
+                "these Helm releases differ from the spec: \(names); to apply them: \(slipway: "update cluster \(input.state.name)")")
+        } else if plan.intent == .create {
+            plan.notes = (plan.notes ?? []) + ["these Helm releases are planned afterwards: \(names)"]
+        }
     }
 
     private func isTurn(of plan: Plan) -> Bool {
@@ -51,60 +58,89 @@ struct HelmSteps {
         return switch input.helmTurn {
         case .never: false
         case .withUpdate: isUpdate
-        case .afterRoll: plan.intent == .roll || isUpdate && plan.needsRoll != true
+        case .afterRoll: plan.intent == .roll || (isUpdate && plan.needsRoll != true)
         }
     }
 
     private func step(for id: String, _ status: HelmStatus, after: [String]) -> Step {
         let newest = input.observation.cluster.helmReleases?[id]
         let entry = spec.helmReleases?.first { $0.releaseID == id }
-        let action: ClusterAction
-        if status == .toDisown {
-            action = .disownRelease
-        } else if let entry {
-            let isInstall = status == .missing || newest?.isUnfinishedInstall == true
-            // Someone else's pending revision can't be compared, so its outcome needs another plan.
-            action = .applyRelease(
-                digest: entry.objectsID ?? "", revision: newest.flatMap { $0.isPending && !$0.isInterrupted ? nil : $0.number },
-                change: isInstall ? .install : newest?.isManaged == true ? .upgrade : .adopt)
-        } else {
-            action = .uninstallRelease(revision: newest?.number ?? 0)
-        }
-        let chart: String? = entry.map { [$0.settings.chart, $0.settings.version].compactMap(\.self).joined(separator: " ") }
-        let reason = Reason("Helm release", old: status == .missing ? nil : status.summary, new: chart.map { TerminalText.clean($0) })
+        let action: ClusterAction =
+            if status == .toDisown {
+                .disownRelease
+            } else if let entry {
+                actionToApply(entry, status, over: newest)
+            } else {
+                .uninstallRelease(revision: newest?.number ?? 0)
+            }
+        let reason = Reason("Helm release", old: status == .missing ? nil : status.summary, new: entry.map(chartAndVersion))
         return Step(Address(.release, id), .cluster(action), after: after, reason: reason)
+    }
+
+    private func actionToApply(_ entry: ManifestSpec, _ status: HelmStatus, over newest: HelmRevision?) -> ClusterAction {
+        let digest = entry.objectsID ?? ""
+        // Someone else's pending revision can't be compared, so its outcome needs another plan.
+        let isInProgress = newest?.isPending == true && newest?.isInterrupted == false
+        let revision = isInProgress ? nil : newest?.number
+
+        if status == .missing || newest?.isUnfinishedInstall == true {
+            return .applyRelease(digest: digest, revision: revision, change: .install)
+        }
+        return .applyRelease(digest: digest, revision: revision, change: newest?.isManaged == true ? .upgrade : .adopt)
+    }
+
+    private func chartAndVersion(of entry: ManifestSpec) -> String {
+        let words = [entry.settings.chart, entry.settings.version].compactMap(\.self)
+        return TerminalText.clean(words.joined(separator: " "))
     }
 
     /// Returns the last steps of the plan, apart from those of the user's own applications, whose pods may need a release.
     private func prerequisites(in plan: Plan) -> [String] {
         let applied = plan.targets(of: .applyAddon)
-        let applications = (spec.manifests ?? []).filter { entry in
-            let objects = applied.contains(entry.name) ? Manifests.outline(of: entry).map(AddonRecord.Reference.init) : []
-            return objects.contains(where: \.isWorkload) && !objects.contains { $0.kind == "CustomResourceDefinition" }
-        }
+        let applications = (spec.manifests ?? []).filter { applied.contains($0.name) && isApplication($0) }
         let skipped = Set(applications.map { Step.id(Address(.addon, $0.name), .applyAddon) })
         let others = plan.steps.filter { !skipped.contains($0.id) }
         let awaited = Set(others.flatMap(\.after))
         return others.map(\.id).filter { !awaited.contains($0) }
     }
 
+    /// Returns whether the manifest has workloads, and defines no kinds that a release could need.
+    private func isApplication(_ entry: ManifestSpec) -> Bool {
+        let objects = Manifests.outline(of: entry).map(AddonRecord.Reference.init)
+        return objects.contains(where: \.isWorkload) && !objects.contains { $0.kind == "CustomResourceDefinition" }
+    }
+
+    /// Returns the steps that apply a release which defines kinds, each with those kinds.
+    private func kindDefiners() -> [(step: String, kinds: [DefinedKind])] {
+        (spec.helmReleases ?? []).compactMap { entry in
+            guard due.contains(where: { $0.id == entry.releaseID && $0.status.needsHelm }) else { return nil }
+            let kinds = DefinedKind.all(in: Manifests.outline(of: entry))
+            guard !kinds.isEmpty else { return nil }
+            return (step: Step.id(Address(.release, entry.releaseID), .applyRelease), kinds: kinds)
+        }
+    }
+
     /// Removes the steps of the manifests that use a kind from a release, and of the add-ons that wait for those.
     private func removeWaitingAddons(from plan: inout Plan) -> [Step] {
-        let definers = (spec.helmReleases ?? []).filter { entry in due.contains { $0.id == entry.releaseID && $0.status.needsHelm } }
-            .map { (step: Step.id(Address(.release, $0.releaseID), .applyRelease), kinds: DefinedKind.all(in: Manifests.outline(of: $0))) }
-            .filter { !$0.kinds.isEmpty }
+        let definers = kindDefiners()
         guard !definers.isEmpty else { return [] }
+
         var waiting: [Step] = []
         for var step in plan.steps where step.action.name == .applyAddon {
-            let objects = spec.manifests?.first { $0.name == step.address.name }.map(Manifests.outline) ?? []
-            let needed = definers.filter { definer in objects.contains { object in definer.kinds.contains { $0.defines(object) } } }
+            let manifest = spec.manifests?.first { $0.name == step.address.name }
+            let objects = manifest.map(Manifests.outline) ?? []
+            func isUsed(_ kind: DefinedKind) -> Bool { objects.contains { kind.defines($0) } }
+            let needed = definers.filter { $0.kinds.contains(where: isUsed) }
             guard !needed.isEmpty || waiting.contains(where: { step.after.contains($0.id) }) else { continue }
             step.after += needed.map(\.step)
             waiting.append(step)
         }
+
         let moved = Set(waiting.map(\.id))
         plan.steps.removeAll { moved.contains($0.id) }
-        for index in plan.steps.indices { plan.steps[index].after.removeAll(where: moved.contains) }
+        for index in plan.steps.indices {
+            plan.steps[index].after.removeAll(where: moved.contains)
+        }
         return waiting
     }
 }

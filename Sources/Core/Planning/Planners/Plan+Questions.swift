@@ -5,9 +5,9 @@ extension Plan {
     public var questions: [String: String] {
         var questions: [String: String] = [:]
         var asked: Set<String> = []
-        let replacements = Dictionary(
-            newMachines.compactMap { design in design.replaces.map { ($0, design.name) } }, uniquingKeysWith: { first, _ in first })
+        let replacements = replacementsByOldName
         let removed = targets(of: .deleteMachine)
+
         func ask(_ step: Step, about machine: String) {
             guard asked.insert(machine).inserted else { return }
             questions[step.id] =
@@ -21,15 +21,20 @@ extension Plan {
                     "stop \(machine) and change it?"
                 }
         }
+
         /// Returns whether the step can run although the question about its machine's replacement has no answer yet.
         func precedesReplacement(_ step: Step) -> Bool {
             let old = step.address.name
             guard let new = replacements[old], asked.contains(old) else { return false }
             return !step.after.contains { $0.contains("/\(old)#") || $0.contains("/\(new)#") }
         }
+
         for step in steps {
             switch step.action {
-            case .cloud(.createMachine(let design)): if let old = design.replaces { ask(step, about: old) }
+            case .cloud(.createMachine(let design)):
+                if let old = design.replaces {
+                    ask(step, about: old)
+                }
             case .cloud(.stopMachine) where precedesReplacement(step):
                 questions[step.id] = "stop \(step.address.name), which doesn't respond?"
             case .cluster(.cordonNode), .cloud(.stopMachine), .machine(.upgradePackages), .machine(.rebootMachine):
@@ -38,5 +43,15 @@ extension Plan {
             }
         }
         return questions
+    }
+
+    /// The name of the first new machine that replaces each old one.
+    private var replacementsByOldName: [String: String] {
+        var replacements: [String: String] = [:]
+        for design in newMachines {
+            guard let old = design.replaces, replacements[old] == nil else { continue }
+            replacements[old] = design.name
+        }
+        return replacements
     }
 }

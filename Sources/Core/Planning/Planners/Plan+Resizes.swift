@@ -4,9 +4,8 @@ extension Plan {
     /// Returns the machines whose type changes in place, each with its new type.
     public func resizedMachines(of state: ClusterState) -> [DesiredMachine] {
         steps.compactMap { step -> DesiredMachine? in
-            guard case .cloud(.resizeMachine(let instanceType)) = step.action, var design = state.machines[step.address.name]?.design else {
-                return nil
-            }
+            guard case .cloud(.resizeMachine(let instanceType)) = step.action else { return nil }
+            guard var design = state.machines[step.address.name]?.design else { return nil }
             design.instanceType = instanceType
             return design
         }

@@ -12,11 +12,13 @@ extension Planner {
         guard input.helmTurn != .never, [.update, .roll].contains(plan.intent), !plan.isDeferred else { return plan }
         // The other steps of an add-on do the same.
         let handled = plan.targets(of: .applyAddon).union(plan.targets(of: .removeAddon))
+        let objectsByAddon = input.observation.cluster.keptObjects ?? [:]
+
         var plan = plan
-        for (name, objects) in (input.observation.cluster.keptObjects ?? [:]).sorted(by: { $0.key < $1.key }) where !handled.contains(name)
-        {
-            let kept = objects.filter {
-                !input.drain.allows($0.isCustom ? .deleteCustomObjects : .deleteManifestData, for: $0.title, in: input.desired.spec)
+        for (name, objects) in objectsByAddon.sorted(by: { $0.key < $1.key }) where !handled.contains(name) {
+            let kept = objects.filter { object in
+                let consent: Plan.Consent = object.isCustom ? .deleteCustomObjects : .deleteManifestData
+                return !input.drain.allows(consent, for: object.title, in: input.desired.spec)
             }
             if kept.count < objects.count {
                 plan = plan.ending(with: .cluster(.deleteKeptObjects), at: Address(.addon, name), reason: Reason("objects", old: "kept"))

@@ -9,16 +9,32 @@ extension Planner {
         var input = facts
         input.onlyPools = pool.map { [$0] }
         let entry = input.state.machines[name]
-        if let entry { try refuseInPlace(entry, input) }
-        let plan = entry == nil && pool != nil ? try converge(input, intent: .roll) : try roll(input, .machine(name))
+        if let entry {
+            try refuseInPlace(entry, input)
+        }
 
-        let begun: [DesiredMachine] = input.state.machines.values.filter { $0.isNew == true || $0.replaces == name }.map(\.design)
-        let candidates = (plan.newMachines + begun).filter { $0.pool == pool }
-        let successors = candidates.filter { $0.replaces == name }
-        // The successor of a lost control plane machine doesn't name it.
-        let unnamed = candidates.filter { $0.replaces == nil }.min { $0.ordinal < $1.ordinal }
-        let own = Set([name] + (successors.isEmpty ? [unnamed].compactMap(\.self) : successors).map(\.name))
+        let isAlreadyDeleted = entry == nil && pool != nil
+        let plan =
+            if isAlreadyDeleted {
+                try converge(input, intent: .roll)
+            } else {
+                try roll(input, .machine(name))
+            }
+        let own = Set([name] + successors(of: name, in: pool, plan, input))
         return try limit(plan, to: own, andActions: [.ensureNetwork], input)
+    }
+
+    /// Returns the machines that take this one's place, whether the plan creates them or an earlier run began to.
+    private static func successors(of name: String, in pool: String?, _ plan: Plan, _ input: PlanningInput) -> [String] {
+        let begun = input.state.machines.values.filter { $0.isNew == true || $0.replaces == name }
+        let candidates = (plan.newMachines + begun.map(\.design)).filter { $0.pool == pool }
+        let named = candidates.filter { $0.replaces == name }
+        guard named.isEmpty else { return named.map(\.name) }
+
+        // The successor of a lost control plane machine doesn't name it.
+        let unnamed = candidates.filter { $0.replaces == nil }
+        guard let first = unnamed.min(by: { $0.ordinal < $1.ordinal }) else { return [] }
+        return [first.name]
     }
 
     /// Plans deleting the machines of a pool that `facts.desired` no longer has.
@@ -29,11 +45,15 @@ extension Planner {
         let own = Set(input.state.machines.values.filter { $0.pool == pool }.map(\.name))
         // The network, the recovery bundles and the autoscaler's add-on are derived from the list of pools.
         let derived: Set<Action.Name> = [.ensureNetwork, .keepRecoveryKit, .applyAddon]
-        var plan = try limit(try converge(input, intent: .update), to: own, andActions: derived, input)
+        let update = try converge(input, intent: .update)
+        var plan = try limit(update, to: own, andActions: derived, input)
+
         // If a drain is blocked the pool stays in the spec, so it has to stay in the bundles too. No step waits for a bundle.
         let deletions = plan.steps.filter { $0.action.name == .deleteMachine }.map(\.id)
         var bundles = plan.steps.filter { $0.action.name == .keepRecoveryKit }
-        for index in bundles.indices { bundles[index].after += deletions }
+        for index in bundles.indices {
+            bundles[index].after += deletions
+        }
         plan.steps = plan.steps.filter { $0.action.name != .keepRecoveryKit } + bundles
         return plan
     }
@@ -43,7 +63,9 @@ extension Planner {
     /// - Throws: `.refused` if the members of etcd would change, or any error from `converge`.
     public static func amend(_ facts: PlanningInput, pools: Set<String>) throws -> Plan {
         var input = facts
-        if input.state.etcd.isInitialised { input.onlyPools = pools }
+        if input.state.etcd.isInitialised {
+            input.onlyPools = pools
+        }
         let plan = try converge(input, intent: .update)
         guard let step = plan.steps.first(where: { [.joinEtcd, .leaveEtcd].contains($0.action.name) }) else { return plan }
         throw SlipwayError(
@@ -60,12 +82,14 @@ extension Planner {
         // The next plan depends on all steps of a deferred one.
         if !plan.isDeferred {
             var needed: Set<String> = []
-            for step in plan.steps.reversed()
-            where own.contains(step.machineName) || actions.contains(step.action.name) || needed.contains(step.id) {
+            for step in plan.steps.reversed() {
+                let isRequested = own.contains(step.machineName) || actions.contains(step.action.name)
+                guard isRequested || needed.contains(step.id) else { continue }
                 needed.formUnion(step.after + [step.id])
             }
             plan.steps.removeAll { !needed.contains($0.id) }
         }
+
         let disruptive: Set<Action.Name> = [.cordonNode, .drainNode, .stopMachine, .resizeMachine, .deleteMachine]
         for step in plan.steps where disruptive.contains(step.action.name) && !own.contains(step.machineName) {
             guard let status = input.seen.machines[step.machineName]?.status, status != .terminated else { continue }
@@ -84,13 +108,18 @@ extension Planner {
         let isControlPlane = entry.role == .controlPlane
         let strategy = isControlPlane ? spec.controlPlane.strategy : spec.pools.first { $0.name == entry.pool }?.update.strategy
         guard strategy == .inPlace else { return }
-        let field = isControlPlane ? "controlPlane" : "pools.\(entry.pool)"
-        throw SlipwayError(
-            .refused, at: Address(.machine, entry.name), doing: "replacing it",
-            cause: entry.host == nil ? "its update.strategy is inPlace" : "its host is updated in place, and no spare host replaces it",
-            hint: entry.host.map {
-                "to release \($0.address), \(spec.removalAdvice(forHostOf: entry.design)), then update: \(slipway: "edit cluster \(name)")"
-            }
-                ?? "allow its replacement first: \(slipway: "set cluster \(name) \(field).update.strategy=replace")")
+
+        let cause: String
+        let hint: Advice
+        if let host = entry.host {
+            let removal = spec.removalAdvice(forHostOf: entry.design)
+            cause = "its host is updated in place, and no spare host replaces it"
+            hint = "to release \(host.address), \(removal), then update: \(slipway: "edit cluster \(name)")"
+        } else {
+            let field = isControlPlane ? "controlPlane" : "pools.\(entry.pool)"
+            cause = "its update.strategy is inPlace"
+            hint = "allow its replacement first: \(slipway: "set cluster \(name) \(field).update.strategy=replace")"
+        }
+        throw SlipwayError(.refused, at: Address(.machine, entry.name), doing: "replacing it", cause: cause, hint: hint)
     }
 }

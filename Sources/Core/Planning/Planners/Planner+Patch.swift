@@ -41,6 +41,13 @@ extension Planner {
     }
 }
 
+extension SystemPatch.Pending {
+    fileprivate var needsPatch: Bool { needsUpgrade || needsReboot }
+
+    /// Whether it is certain that the machine needs nothing.
+    fileprivate var isUpToDate: Bool { !needsPatch && problem == nil }
+}
+
 private struct Patch {
     let input: PlanningInput
     let pending: [String: SystemPatch.Pending?]
@@ -55,40 +62,106 @@ private struct Patch {
     mutating func plan() throws -> Plan {
         try Planner.refuseDeleting(input.state)
         let obstacles = try obstacles()
-        var warnings: [Advice] = Dictionary(grouping: pending.compactMap { name, updates in updates?.problem.map { ($0, name) } }, by: \.0)
-            .map { "\($0.value.map(\.1).sorted().joined(separator: ", ")): updates may be missing, because apt reports: \($0.key)" }
-            .sorted().map(Advice.init(text:))
-        var machines: [MachineEntry] = []
-        for machine in input.state.machines.values.sorted(by: { (rank($0), $0.name) < (rank($1), $1.name) }) {
-            guard interrupted.contains(machine.name) || pending.keys.contains(machine.name) else { continue }
-            if updates(of: machine)?.problem != nil { skipped[machine.name] = .archive }
-            if let obstacle = obstacles[machine.name] {
-                warnings.append(
-                    "\(machine.name) is skipped, because \(obstacle.rawValue): \(obstacle.command(on: name, machine: machine.name))")
-                let isUpToDate = updates(of: machine).map { !$0.needsUpgrade && !$0.needsReboot && $0.problem == nil } ?? false
-                if !isUpToDate { skipped[machine.name] = obstacle }
-            } else if interrupted.contains(machine.name) || updates(of: machine).map({ $0.needsUpgrade || $0.needsReboot }) == true {
-                machines.append(machine)
-            }
-        }
-        let available = Dictionary(
-            grouping: input.state.machines.values.filter { input.seen.nodes[$0.name]?.takesPods == true }, by: \.pool)
+        var warnings = archiveWarnings()
+        let machines = selectMachines(avoiding: obstacles, warnings: &warnings)
+
+        let available = input.state.machines.values.filter { input.seen.nodes[$0.name]?.takesPods == true }
+        let availableByPool = Dictionary(grouping: available, by: \.pool)
         var last: String?
-        for machine in machines { last = plan(machine, after: last, othersInPool: max(0, (available[machine.pool]?.count ?? 0) - 1)) }
-        let forecast = RollForecast(draining: machines.filter(\.isNode).map { ($0.name, drainOptions(for: $0)) }, input: input)
+        for machine in machines {
+            let availableInPool = availableByPool[machine.pool]?.count ?? 0
+            last = plan(machine, after: last, othersInPool: max(0, availableInPool - 1))
+        }
+
+        let drains = machines.filter(\.isNode).map { ($0.name, drainOptions(for: $0)) }
+        let forecast = RollForecast(draining: drains, input: input)
+        warnings += downtime(machines)
+        warnings += EvenControlPlane.warnings(for: builder.steps, input)
+        warnings += forecast.warnings
         return Plan(
-            intent: .patch, cluster: input.state.identity, steps: builder.steps,
-            warnings: warnings + downtime(machines) + EvenControlPlane.warnings(for: builder.steps, input) + forecast.warnings,
+            intent: .patch, cluster: input.state.identity, steps: builder.steps, warnings: warnings,
             notes: machines.isEmpty ? nil : notes(machines), turns: forecast.turns)
     }
 
+    /// Returns one warning for each problem that apt reports.
+    private func archiveWarnings() -> [Advice] {
+        var machinesByProblem: [String: [String]] = [:]
+        for (machine, updates) in pending {
+            guard let problem = updates?.problem else { continue }
+            machinesByProblem[problem, default: []].append(machine)
+        }
+        let texts = machinesByProblem.map { problem, machines in
+            "\(machines.sorted().joined(separator: ", ")): updates may be missing, because apt reports: \(problem)"
+        }
+        return texts.sorted().map(Advice.init(text:))
+    }
+
+    /// Returns the machines to patch, in order, and records those that are skipped.
+    private mutating func selectMachines(avoiding obstacles: [String: PatchObstacle], warnings: inout [Advice]) -> [MachineEntry] {
+        let ordered = input.state.machines.values.sorted { (rank($0), $0.name) < (rank($1), $1.name) }
+        var machines: [MachineEntry] = []
+        for machine in ordered {
+            let isInterrupted = interrupted.contains(machine.name)
+            guard isInterrupted || pending.keys.contains(machine.name) else { continue }
+
+            let updates = updates(of: machine)
+            if updates?.problem != nil {
+                skipped[machine.name] = .archive
+            }
+            if let obstacle = obstacles[machine.name] {
+                let command = obstacle.command(on: name, machine: machine.name)
+                warnings.append("\(machine.name) is skipped, because \(obstacle.rawValue): \(command)")
+                if updates?.isUpToDate != true {
+                    skipped[machine.name] = obstacle
+                }
+            } else if isInterrupted || updates?.needsPatch == true {
+                machines.append(machine)
+            }
+        }
+        return machines
+    }
+
+    /// Machines with a lower rank are patched first.
     private func rank(_ machine: MachineEntry) -> Int {
-        interrupted.contains(machine.name) ? 0 : machine.role == .controlPlane ? 1 : machine.isNode ? 2 : 3
+        if interrupted.contains(machine.name) {
+            return 0
+        }
+        if machine.role == .controlPlane {
+            return 1
+        }
+        return machine.isNode ? 2 : 3
     }
 
     /// Returns why machines wouldn't pass the validation after their patch.
     /// - Throws: `.refused` if that is true of a control plane machine, since every validation includes the control plane.
     private func obstacles() throws -> [String: PatchObstacle] {
+        try requireReadyAPI()
+
+        var found = try obstaclesFromPendingUpdate()
+        for machine in input.state.machines.values {
+            let node = input.seen.nodes[machine.name]
+            if machine.isNode, node?.isServing != true {
+                found[machine.name] = .notReady
+            }
+            if node?.isMarkedByRoll == true {
+                found[machine.name] = .rolling
+            }
+            if pending[machine.name] == .some(nil) {
+                found[machine.name] = .silent
+            }
+            if found[machine.name]?.isBroken == true, input.seen.machines[machine.name]?.status != .running {
+                found[machine.name] = .notRunning
+            }
+        }
+        for machine in interrupted {
+            found[machine] = nil
+        }
+
+        try requireHealthyControlPlane(given: found)
+        return found
+    }
+
+    private func requireReadyAPI() throws {
         if let blocked = input.observation.cluster.blockedAPI {
             throw blocked.error(at: Address(.cluster, name), doing: "planning the patch", code: .refused)
         }
@@ -97,34 +170,44 @@ private struct Patch {
                 .refused, at: Address(.cluster, name), doing: "planning the patch", cause: "the API isn't ready",
                 hint: "if a machine is rebooting, wait and run the same command again; otherwise: \(slipway: "validate cluster \(name)")")
         }
-        var found: [String: PatchObstacle] = [:]
+    }
+
+    /// Returns an obstacle for each existing machine that an update would repair or delete.
+    private func obstaclesFromPendingUpdate() throws -> [String: PatchObstacle] {
+        let update: Plan
+        do {
+            update = try Planner.converge(input, intent: .update)
+        } catch {
+            // The plan for an interrupted machine's pool may be refused while that machine is down.
+            guard interrupted.isEmpty else { return [:] }
+            throw error
+        }
+
         let repairs: Set<Action.Name> = [.createMachine, .startMachine, .deleteMachine, .installBinaries, .installContent, .startServices]
-        // The plan for an interrupted machine's pool may be refused while that machine is down.
-        let update = interrupted.isEmpty ? try Planner.converge(input, intent: .update) : try? Planner.converge(input, intent: .update)
-        for step in update?.steps ?? [] where repairs.contains(step.action.name) && input.state.machines[step.machineName] != nil {
+        var found: [String: PatchObstacle] = [:]
+        for step in update.steps where repairs.contains(step.action.name) {
+            guard let machine = input.state.machines[step.machineName] else { continue }
             // An update may leave the successor of an unfinished roll to the next one.
-            let predecessor = input.state.machines[step.machineName]?.replaces.flatMap { input.state.machines[$0] }
-            found[step.machineName] = step.action.name == .deleteMachine && predecessor != nil ? .rolling : .differs
-        }
-        for machine in input.state.machines.values {
-            let node = input.seen.nodes[machine.name]
-            if machine.isNode, node?.isServing != true { found[machine.name] = .notReady }
-            if node?.isMarkedByRoll == true { found[machine.name] = .rolling }
-            if pending[machine.name] == .some(nil) { found[machine.name] = .silent }
-            if found[machine.name]?.isBroken == true, input.seen.machines[machine.name]?.status != .running {
-                found[machine.name] = .notRunning
-            }
-        }
-        for machine in interrupted { found[machine] = nil }
-        for machine in input.state.machines.controlPlane {
-            guard let obstacle = found[machine.name] else { continue }
-            let advice = input.adviceIfSilent(machine)
-            throw SlipwayError(
-                .refused, at: Address(.machine, machine.name), doing: "planning the patch",
-                cause: "the control plane must be healthy first, and \(obstacle.rawValue)",
-                hint: advice.map { "bring it back; \($0)" } ?? "see what it needs: \(slipway: "update cluster \(name)")")
+            let predecessor = machine.replaces.flatMap { input.state.machines[$0] }
+            let deletesSuccessor = step.action.name == .deleteMachine && predecessor != nil
+            found[step.machineName] = deletesSuccessor ? .rolling : .differs
         }
         return found
+    }
+
+    private func requireHealthyControlPlane(given obstacles: [String: PatchObstacle]) throws {
+        for machine in input.state.machines.controlPlane {
+            guard let obstacle = obstacles[machine.name] else { continue }
+            let hint: Advice =
+                if let advice = input.adviceIfSilent(machine) {
+                    "bring it back; \(advice)"
+                } else {
+                    "see what it needs: \(slipway: "update cluster \(name)")"
+                }
+            throw SlipwayError(
+                .refused, at: Address(.machine, machine.name), doing: "planning the patch",
+                cause: "the control plane must be healthy first, and \(obstacle.rawValue)", hint: hint)
+        }
     }
 
     private func drainOptions(for machine: MachineEntry) -> DrainOptions {
@@ -136,26 +219,35 @@ private struct Patch {
         let updates = updates(of: machine)
         let host = Address(.host, machine.name)
         let node = Address(.node, machine.name)
-        let reason = Reason("operating system", new: updates?.needsUpgrade == false ? "rebooted" : "upgraded")
+        let upgrades = updates?.needsUpgrade ?? true
+        let reason = Reason("operating system", new: upgrades ? "upgraded" : "rebooted")
         var last = after
         func add(_ address: Address, _ action: Action, guards: [Guard] = []) {
             last = builder.add(address, action, after: [last], guards: guards, reason: reason)
         }
-        let services = (machine.role == .controlPlane ? NodeService.controlPlane : []) + input.desired.spec.network.nodeServices
-        if updates == nil { add(host, .machine(.connect)) }
+
+        if updates == nil {
+            add(host, .machine(.connect))
+        }
         if machine.isNode {
-            let guards: [Guard] = interrupted.contains(machine.name) ? [] : [.poolAvailable(pool: machine.pool, least: othersInPool)]
-            add(node, .cluster(.cordonNode), guards: machine.role == .worker ? guards : [])
+            let checksPool = machine.role == .worker && !interrupted.contains(machine.name)
+            add(node, .cluster(.cordonNode), guards: checksPool ? [.poolAvailable(pool: machine.pool, least: othersInPool)] : [])
             add(node, .cluster(.drainNode(options: drainOptions(for: machine))))
         }
         // An interrupted machine with nothing left to do may not be a healthy member yet.
-        let isDone = updates.map { !$0.needsUpgrade && !$0.needsReboot } ?? true
-        if machine.role == .controlPlane, input.state.machines.controlPlane.count > 1, !isDone {
+        let needsPatch = updates?.needsPatch == true
+        if machine.role == .controlPlane, input.state.machines.controlPlane.count > 1, needsPatch {
             add(Address(.etcd, machine.name), .etcd(.handOverEtcd), guards: [.etcdQuorum])
         }
-        if updates?.needsUpgrade != false { add(host, .machine(.upgradePackages(versions: updates?.versions))) }
+
+        if upgrades {
+            add(host, .machine(.upgradePackages(versions: updates?.versions)))
+        }
         add(host, .machine(.rebootMachine))
         guard machine.isNode else { return last }
+
+        let controlPlaneServices = machine.role == .controlPlane ? NodeService.controlPlane : []
+        let services = controlPlaneServices + input.desired.spec.network.nodeServices
         add(Address(.service, "\(machine.name)/start"), .machine(.startServices(services: services)))
         add(node, .cluster(.admitNode(design: currentDesign(of: machine))))
         add(node, .cluster(.uncordonNode))
@@ -165,24 +257,33 @@ private struct Patch {
 
     /// Returns one note for each group of machines with the same updates.
     private func notes(_ machines: [MachineEntry]) -> [Advice] {
-        let groups = Dictionary(grouping: machines) { machine -> String in
-            guard let updates = updates(of: machine), updates.needsUpgrade || updates.needsReboot else {
-                return "an interrupted patch to finish"
-            }
-            let packages = "\(TerminalText.counted(updates.packages.count, "package")) (\(updates.packages.joined(separator: " ")))"
-            let parts = [
-                updates.isUnfinished ? "an interrupted installation" : nil, updates.needsReboot ? "a reboot" : nil,
-                updates.packages.isEmpty ? nil : packages,
-            ]
-            return parts.compactMap(\.self).joined(separator: " and ")
+        let groups = Dictionary(grouping: machines, by: pendingWork)
+        let texts = groups.map { work, machines in
+            "pending on \(machines.map(\.name).joined(separator: ", ")): \(work)"
         }
-        return groups.map { "pending on \($0.value.map(\.name).joined(separator: ", ")): \($0.key)" }.sorted().map(Advice.init(text:))
+        return texts.sorted().map(Advice.init(text:))
+    }
+
+    private func pendingWork(on machine: MachineEntry) -> String {
+        guard let updates = updates(of: machine), updates.needsPatch else { return "an interrupted patch to finish" }
+
+        var parts: [String] = []
+        if updates.isUnfinished {
+            parts.append("an interrupted installation")
+        }
+        if updates.needsReboot {
+            parts.append("a reboot")
+        }
+        if !updates.packages.isEmpty {
+            let count = TerminalText.counted(updates.packages.count, "package")
+            parts.append("\(count) (\(updates.packages.joined(separator: " ")))")
+        }
+        return parts.joined(separator: " and ")
     }
 
     private func downtime(_ machines: [MachineEntry]) -> [Advice] {
-        guard input.state.machines.controlPlane.count == 1, let only = machines.first(where: { $0.role == .controlPlane }) else {
-            return []
-        }
+        guard input.state.machines.controlPlane.count == 1 else { return [] }
+        guard let only = machines.first(where: { $0.role == .controlPlane }) else { return [] }
         return ["the API does not answer while \(only.name), the only control plane node, reboots"]
     }
 
@@ -192,6 +293,7 @@ private struct Patch {
         // Compared with a design that has none, all of them are stale.
         let bare = DesiredNode(podCIDR: machine.design.podCIDR, labels: [:], taints: [])
         let keys = Set(bare.staleLabels(on: node))
-        return DesiredNode(podCIDR: bare.podCIDR, labels: node.labels.filter { keys.contains($0.key) }, taints: bare.staleTaints(on: node))
+        let labels = node.labels.filter { keys.contains($0.key) }
+        return DesiredNode(podCIDR: bare.podCIDR, labels: labels, taints: bare.staleTaints(on: node))
     }
 }

@@ -7,15 +7,20 @@ extension Planner {
     static func resizeWithoutAPI(_ input: PlanningInput, scope: ChangeScope) -> Plan? {
         let spec = input.desired.spec.controlPlane
         let machines = input.state.machines.controlPlane
-        guard !input.knowsWorkload, spec.strategy == .inPlace, machines.count == 1, let machine = machines.first,
-            machine.instanceType != spec.instanceType, let status = input.seen.machines[machine.name]?.status,
-            status == .running || status == .stopped
-        else { return nil }
+        guard !input.knowsWorkload, spec.strategy == .inPlace else { return nil }
+        guard machines.count == 1, let machine = machines.first else { return nil }
+        guard machine.instanceType != spec.instanceType else { return nil }
+        let status = input.seen.machines[machine.name]?.status
+        guard status == .running || status == .stopped else { return nil }
         let reason = Reason("instanceType", old: machine.instanceType, new: spec.instanceType)
         guard scope.rolls(machine, differs: reason) else { return nil }
+
         let builder = PlanBuilder()
         let address = Address(.machine, machine.name)
-        let stopped = status == .running ? builder.add(address, .cloud(.stopMachine), reason: reason) : nil
+        var stopped: String?
+        if status == .running {
+            stopped = builder.add(address, .cloud(.stopMachine), reason: reason)
+        }
         builder.add(address, .cloud(.resizeMachine(instanceType: spec.instanceType)), after: [stopped], reason: reason)
         return Plan(
             intent: .roll, cluster: input.state.identity, steps: builder.steps,

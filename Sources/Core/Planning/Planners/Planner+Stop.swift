@@ -8,36 +8,41 @@ extension Planner {
         try refuseDeleting(state)
         let machines = observation.cloud.machines.sorted { $0.name < $1.name }
         try machines.refuseUnknown()
-        let silent = machines.filter { $0.isSilent == true && $0.role == .worker }
-        let running = machines.filter { $0.status == .running && ($0.isSilent != true || $0.role != .worker) }
+
+        func isSilentWorker(_ machine: MachineRecord) -> Bool { machine.isSilent == true && machine.role == .worker }
+        let running = machines.filter { $0.status == .running && !isSilentWorker($0) }
         try refuseStopping(running.filter { $0.market == .spot }, of: state.name)
-        let controlPlane = running.filter { $0.role == .controlPlane }
-        let reason = Reason("status", old: "running", new: "stopped")
+
         let builder = PlanBuilder()
+        let reason = Reason("status", old: "running", new: "stopped")
         func stop(_ machine: MachineRecord, after: [String]) -> String {
             builder.add(Address(.machine, machine.name), .cloud(.stopMachine), after: after, guards: [.ownership], reason: reason)
         }
-        let workers = running.filter { $0.role == .worker }.map { stop($0, after: []) }
-        var quiet = workers
-        for controlPlaneNode in controlPlane {
+        let workersStopped = running.filter { $0.role == .worker }.map { stop($0, after: []) }
+
+        let controlPlane = running.filter { $0.role == .controlPlane }
+        var etcdUnused = workersStopped
+        for machine in controlPlane {
             // An unreachable node just stops with its machine. A cloud endpoint keeps its targets, because no node will take over for
             // another.
-            let services = activeAboveEtcd(on: controlPlaneNode.name, observation).filter {
+            let services = activeAboveEtcd(on: machine.name, observation).filter {
                 $0 != .apiAddress || state.desired.spec.cloud.provider.traits.sharesAPIAddress
             }
             guard !services.isEmpty else { continue }
-            quiet.append(
-                builder.add(
-                    Address(.service, "\(controlPlaneNode.name)/control-plane"), .machine(.stopServices(services: services)),
-                    after: workers,
-                    reason: Reason("services", old: "active", new: "inactive")))
+            let servicesStopped = builder.add(
+                Address(.service, "\(machine.name)/control-plane"), .machine(.stopServices(services: services)),
+                after: workersStopped, reason: Reason("services", old: "active", new: "inactive"))
+            etcdUnused.append(servicesStopped)
         }
-        let ended = controlPlane.map { stop($0, after: quiet) }
+        let controlPlaneStopped = controlPlane.map { stop($0, after: etcdUnused) }
+
         // Stop the bastion last, because logins to the other machines go through it.
-        for bastion in running where bastion.role == .bastion { _ = stop(bastion, after: workers + ended) }
+        for bastion in running where bastion.role == .bastion {
+            _ = stop(bastion, after: workersStopped + controlPlaneStopped)
+        }
         return Plan(
             intent: .stop, cluster: state.identity, steps: builder.steps,
-            warnings: silent.map { "\($0.name) does not answer: its services are not stopped" })
+            warnings: machines.filter(isSilentWorker).map { "\($0.name) does not answer: its services are not stopped" })
     }
 
     /// Throws if there are spot instances, which can only be terminated. A stopped cluster must be able to start again.

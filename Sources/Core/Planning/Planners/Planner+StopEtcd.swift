@@ -5,13 +5,13 @@ extension Planner {
     /// are updated while stopped and then start together. Empty if they have a leader or there is only one.
     public static func rest(_ input: PlanningInput) throws -> Plan {
         try refuseDeleting(input.state)
-        let members = input.state.machines.values.filter { $0.role == .controlPlane && $0.providerID != nil }.map(\.name).sorted()
+        let members = input.state.machines.values.filter { $0.role == .controlPlane && $0.providerID != nil }
+        let lacksLeader = members.count > 1 && ControlPlaneMembers.known(input.observation) == nil
+        guard lacksLeader else { return Plan(intent: .update, cluster: input.state.identity, steps: []) }
+
         let builder = PlanBuilder()
-        for name in members where members.count > 1 && ControlPlaneMembers.known(input.observation) == nil {
-            let facts = input.observation.hosts[name]?.facts
-            let services = [NodeService.apiserver, .controllerManager, .scheduler, .etcd].filter {
-                facts?.services[$0].map { $0 != "inactive" } ?? false
-            }
+        for name in members.map(\.name).sorted() {
+            let services = input.observation.hosts[name]?.facts?.etcdAndDependentsToStop ?? []
             guard !services.isEmpty else { continue }
             builder.add(
                 Address(.service, "\(name)/control-plane"), .machine(.stopServices(services: services)),
@@ -24,12 +24,14 @@ extension Planner {
     /// after a year. Returns nil for any other cluster.
     static func stopForCertificateRenewal(_ input: PlanningInput, intent: Plan.Intent) throws -> Plan? {
         let members = input.state.machines.controlPlane.filter { $0.providerID != nil }
-        let hasEnded = members.contains { machine in
+        let hasExpired = members.contains { machine in
             let facts = input.observation.hosts[machine.name]?.facts
             return facts?.certificatesFrom != nil || CertificateRenewal.hasEnded(facts?.certificatesUntil, now: input.now)
         }
-        guard hasEnded, members.count > 1, ControlPlaneRules.mark(input).isInitialised, ControlPlaneMembers.known(input.observation) == nil
-        else { return nil }
+        guard hasExpired, members.count > 1, ControlPlaneRules.mark(input).isInitialised else { return nil }
+        let hasLeader = ControlPlaneMembers.known(input.observation) != nil
+        guard !hasLeader else { return nil }
+
         let converge = try Converge(input, fleet: Fleet(input, scope: .start))
         try converge.buildOfflineRenewal()
         return Plan(
@@ -37,5 +39,15 @@ extension Planner {
             tokens: [TokenGrant(.unavailable(pool: MachineRole.controlPlanePool), count: 1)],
             warnings: ["etcd's certificates have expired: its members stop, get new ones, and start together"],
             deferrals: [.certificatesExpired])
+    }
+}
+
+extension HostFacts {
+    /// Those of etcd and its dependents that are installed and not inactive, with etcd last.
+    var etcdAndDependentsToStop: [NodeService] {
+        [NodeService.apiserver, .controllerManager, .scheduler, .etcd].filter { service in
+            guard let status = services[service] else { return false }
+            return status != "inactive"
+        }
     }
 }

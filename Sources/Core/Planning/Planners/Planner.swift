@@ -13,7 +13,9 @@ public enum Planner {
     /// would form permanently from the machines that happen to exist, or from none.
     public static func repair(_ input: PlanningInput) throws -> Plan {
         try checkMarks(input)
-        guard ControlPlaneRules.mark(input).isInitialised else { return Plan(intent: .repair, cluster: input.state.identity, steps: []) }
+        guard ControlPlaneRules.mark(input).isInitialised else {
+            return Plan(intent: .repair, cluster: input.state.identity, steps: [])
+        }
         return try plan(input, intent: .repair, scope: .repair)
     }
 
@@ -25,9 +27,11 @@ public enum Planner {
     public static func roll(_ input: PlanningInput, _ selection: RollSelection) throws -> Plan {
         try check(selection, input)
         try UpgradeRules.check(selection, input)
+        guard selection.isForced else { return try plan(input, intent: .roll, scope: .roll(selection)) }
+
         // An interrupted rolling update continues with the machines it started with.
-        let chosen = selection.isForced ? RollSelection.upTo(input.state.rolling ?? input.state.highWater, of: selection.group) : selection
-        return try plan(input, intent: .roll, scope: .roll(chosen))
+        let forced = RollSelection.upTo(input.state.rolling ?? input.state.highWater, of: selection.group)
+        return try plan(input, intent: .roll, scope: .roll(forced))
     }
 
     /// Plans everything that makes the cluster match its spec: repairs, an update and a rolling update of the machines that differ.
@@ -36,8 +40,10 @@ public enum Planner {
         var state = input.state
         state.desired = input.desired
         guard state.rollReasons.isEmpty else { return try roll(input, .differing) }
+
+        let intent: Plan.Intent = ControlPlaneRules.mark(input).isInitialised ? .update : .create
         // A machine that is only intended may be outdated too.
-        return try plan(input, intent: ControlPlaneRules.mark(input).isInitialised ? .update : .create, scope: .roll(.differing))
+        return try plan(input, intent: intent, scope: .roll(.differing))
     }
 
     /// Plans restoring an etcd snapshot onto one control plane machine, creating one if none is left. `converge` plans the rest afterwards.
@@ -46,85 +52,154 @@ public enum Planner {
     public static func restore(_ input: PlanningInput, backup: String, on holder: String?) throws -> Plan {
         try refuseDeleting(input.state)
         try checkMarks(input)
+
         let fleet = try Fleet(input, scope: .update)
         let converge = try Converge(input, fleet: fleet)
-        try RestoreSteps(fleet: converge.fleet, builder: converge.builder).plan(backup, on: holder)
+        let builder = converge.builder
+        try RestoreSteps(fleet: converge.fleet, builder: builder).plan(backup, on: holder)
         return Plan(
-            intent: .restore, cluster: input.state.identity, steps: converge.builder.steps,
-            tokens: [TokenGrant(.etcdMembership, count: 1), TokenGrant(.unavailable(pool: MachineRole.controlPlanePool), count: 1)],
-            warnings: converge.builder.warnings,
-            deferrals: fleet.bastions.comesFirst ? [.bastion] : [], networkSummary: converge.builder.networkSummary)
+            intent: .restore, cluster: input.state.identity, steps: builder.steps,
+            tokens: controlPlaneTokens,
+            warnings: builder.warnings,
+            deferrals: fleet.bastions.comesFirst ? [.bastion] : [],
+            networkSummary: builder.networkSummary)
+    }
+
+    /// The tokens that let etcd's members and the control plane machines change one at a time.
+    private static var controlPlaneTokens: [TokenGrant] {
+        [TokenGrant(.etcdMembership, count: 1), TokenGrant(.unavailable(pool: MachineRole.controlPlanePool), count: 1)]
     }
 
     private static func plan(_ input: PlanningInput, intent: Plan.Intent, scope: ChangeScope) throws -> Plan {
+        try checkPreconditions(input)
+        if let renewal = try stopForCertificateRenewal(input, intent: intent) {
+            return renewal
+        }
+        if let resize = resizeWithoutAPI(input, scope: scope) {
+            return resize
+        }
+
+        let stoppedEtcdMachines = ControlPlaneRules.stoppedEtcdMachines(input)
+        let onlyStartsEtcd = !stoppedEtcdMachines.isEmpty
+        var fleet = try Fleet(input, scope: onlyStartsEtcd ? .start : scope)
+        // Don't remove machines whose workload is unknown, because they may be in use.
+        let removalsAwaitAPI = !input.knowsWorkload && fleet.disruptsMachines
+        if removalsAwaitAPI {
+            fleet = try Fleet(input, scope: .grow)
+        }
+
+        let unknownAddons = deferralForUnknownAddons(input, intent: intent)
+        let converge = try Converge(input, fleet: fleet)
+        if onlyStartsEtcd {
+            try converge.buildStart(ofEtcdOn: stoppedEtcdMachines)
+        } else {
+            try build(converge, intent: intent, unknownAddons: unknownAddons)
+        }
+        try addWarnings(to: converge.builder, fleet, input, intent: intent, scope: scope)
+
+        var deferrals = fleet.deferrals
+        if onlyStartsEtcd {
+            deferrals.append(.etcdStopped)
+        }
+        if removalsAwaitAPI, unknownAddons != .apiDown {
+            deferrals.append(.apiDown)
+        }
+        if let unknownAddons {
+            deferrals.append(unknownAddons)
+        }
+        if scope != .repair, try leavesZone(fleet, input) {
+            deferrals.append(.networkZones)
+        }
+        if !onlyStartsEtcd {
+            let switchesIssuer = planIssuer(in: converge, intent: intent, isDeferred: !deferrals.isEmpty)
+            if switchesIssuer {
+                deferrals.append(.issuerSwitch)
+            }
+        }
+        return finishedPlan(from: converge, fleet, intent: intent, deferrals: deferrals)
+    }
+
+    private static func checkPreconditions(_ input: PlanningInput) throws {
         try refuseDeleting(input.state)
         try checkUnchangeable(input.state, desired: input.desired)
         try checkMarks(input)
         try EtcdUpgradeRules.check(input)
-        if let rest = try stopForCertificateRenewal(input, intent: intent) { return rest }
-        if let resize = resizeWithoutAPI(input, scope: scope) { return resize }
-        let stoppedEtcdMachines = ControlPlaneRules.stoppedEtcdMachines(input)
-        var fleet = try Fleet(input, scope: stoppedEtcdMachines.isEmpty ? scope : .start)
-        // Don't remove machines whose workload is unknown, because they may be in use.
-        let isBlocked = !input.knowsWorkload && fleet.disruptsMachines
-        if isBlocked { fleet = try Fleet(input, scope: .grow) }
-        let unknownAddons = deferralForUnknownAddons(input, intent: intent)
-        let converge = try Converge(input, fleet: fleet)
-        if stoppedEtcdMachines.isEmpty {
-            // A repair only replaces what was lost, and a start changes nothing.
-            let isFullUpdate = [.create, .update, .roll, .restore].contains(intent)
-            try converge.build(
-                updatesRecoveryBundles: isFullUpdate,
-                // Also without a recorded restore, because an older copy of the store doesn't know about it.
-                forgetsNodes: isFullUpdate || input.state.restoring != nil,
-                // The next plan will see which add-ons are installed.
-                removesAddons: intent != .start && unknownAddons != .restore)
-        } else {
-            try converge.buildStart(ofEtcdOn: stoppedEtcdMachines)
-        }
-        converge.builder.warnings += try EtcdUpgradeRules.warnings(input) + EvenControlPlane.warnings(for: converge.builder.steps, input)
+    }
+
+    private static func build(_ converge: Converge, intent: Plan.Intent, unknownAddons: Deferral?) throws {
+        // A repair only replaces what was lost, and a start changes nothing.
+        let isFullUpdate = [.create, .update, .roll, .restore].contains(intent)
+        try converge.build(
+            updatesRecoveryBundles: isFullUpdate,
+            // Also without a recorded restore, because an older copy of the store doesn't know about it.
+            forgetsNodes: isFullUpdate || converge.fleet.input.state.restoring != nil,
+            // The next plan will see which add-ons are installed.
+            removesAddons: intent != .start && unknownAddons != .restore)
+    }
+
+    private static func addWarnings(
+        to builder: PlanBuilder, _ fleet: Fleet, _ input: PlanningInput, intent: Plan.Intent, scope: ChangeScope
+    ) throws {
+        builder.warnings += try EtcdUpgradeRules.warnings(input)
+        builder.warnings += EvenControlPlane.warnings(for: builder.steps, input)
+
         if !fleet.deferrals.isEmpty, input.usesExistingHosts {
             let rest =
-                intent == .roll
-                ? "the rest is planned once it is done" : "update plans the rest once it is done, also after slipway apply"
-            converge.builder.warnings.append("this is the first part: \(rest)")
+                if intent == .roll {
+                    "the rest is planned once it is done"
+                } else {
+                    "update plans the rest once it is done, also after slipway apply"
+                }
+            builder.warnings.append("this is the first part: \(rest)")
         }
-        if scope == .start {
-            let lost = input.state.machines.values.filter { $0.isLost(seen: input.seen.machines[$0.name]) }.map(\.name).sorted()
-            if !lost.isEmpty {
-                converge.builder.warnings.append(
-                    "these machines are lost: \(lost.joined(separator: ", ")); "
-                        + "\(slipway: "update cluster \(input.state.name) --yes") replaces them")
-            }
-        }
-        var deferrals = fleet.deferrals
-        if !stoppedEtcdMachines.isEmpty { deferrals.append(.etcdStopped) }
-        if isBlocked, unknownAddons != .apiDown { deferrals.append(.apiDown) }
-        if let unknownAddons { deferrals.append(unknownAddons) }
-        if scope != .repair, try leavesZone(fleet, input) { deferrals.append(.networkZones) }
-        // A failed publication would block a rolling update's replacements.
-        let isUpdate = intent == .create || input.isUpdate(intent)
-        let publishes: Bool = isUpdate || intent == .restore || (intent == .roll && !converge.fleet.mark.isInitialised)
-        if stoppedEtcdMachines.isEmpty, publishes {
-            // Switching needs a second plan, in which a forced rolling update might replace its machines again.
-            let issuer = IssuerSteps(fleet: converge.fleet, builder: converge.builder)
-            if issuer.plan(switches: deferrals.isEmpty && isUpdate) { deferrals.append(.issuerSwitch) }
-        }
+
+        guard scope == .start else { return }
+        let lost = input.state.machines.values.filter { $0.isLost(seen: input.seen.machines[$0.name]) }
+        guard !lost.isEmpty else { return }
+        let names = lost.map(\.name).sorted().joined(separator: ", ")
+        builder.warnings.append(
+            "these machines are lost: \(names); "
+                + "\(slipway: "update cluster \(input.state.name) --yes") replaces them")
+    }
+
+    /// Adds the steps for the token issuer, if the command publishes it.
+    /// - Returns: Whether the plan switches the issuer.
+    private static func planIssuer(in converge: Converge, intent: Plan.Intent, isDeferred: Bool) -> Bool {
+        let isUpdate = intent == .create || converge.fleet.input.isUpdate(intent)
+        // In an existing cluster, a failed publication would block a rolling update's replacements.
+        let rollsNewCluster = intent == .roll && !converge.fleet.mark.isInitialised
+        guard isUpdate || intent == .restore || rollsNewCluster else { return false }
+
+        // Switching needs a second plan, in which a forced rolling update might replace its machines again.
+        let issuer = IssuerSteps(fleet: converge.fleet, builder: converge.builder)
+        return issuer.plan(switches: !isDeferred && isUpdate)
+    }
+
+    /// Combines the steps with their tokens, warnings and forecast.
+    private static func finishedPlan(from converge: Converge, _ fleet: Fleet, intent: Plan.Intent, deferrals: [Deferral]) -> Plan {
+        let input = converge.fleet.input
+        let builder = converge.builder
         let forecast = RollForecast(fleet, input: input)
-        let release =
-            converge.builder.steps.isEmpty
-            ? [] : ReleaseWarnings.all(for: converge.fleet.version, isCreate: intent == .create, now: input.now)
+
+        var warnings: [Advice] = []
+        if !builder.steps.isEmpty {
+            warnings += ReleaseWarnings.all(for: converge.fleet.version, isCreate: intent == .create, now: input.now)
+        }
+        warnings += builder.warnings
+        warnings += fleet.controlPlaneChanges.warnings
+        warnings += forecast.warnings
 
         var plan = Plan(
-            intent: intent, cluster: input.state.identity, steps: converge.builder.steps,
-            tokens: [
-                TokenGrant(.etcdMembership, count: 1), TokenGrant(.unavailable(pool: MachineRole.controlPlanePool), count: 1),
-            ] + converge.builder.grants,
-            warnings: release + converge.builder.warnings + fleet.controlPlaneChanges.warnings + forecast.warnings,
-            notes: forecast.notes.isEmpty ? nil : forecast.notes, turns: forecast.turns,
+            intent: intent, cluster: input.state.identity, steps: builder.steps,
+            tokens: controlPlaneTokens + builder.grants,
+            warnings: warnings,
+            notes: forecast.notes.isEmpty ? nil : forecast.notes,
+            turns: forecast.turns,
             deferrals: deferrals,
-            deletesVolumes: input.drain.deletesVolumes, needsRoll: fleet.needsRoll, givesHostsBack: input.usesExistingHosts,
-            networkSummary: converge.builder.networkSummary)
+            deletesVolumes: input.drain.deletesVolumes,
+            needsRoll: fleet.needsRoll,
+            givesHostsBack: input.usesExistingHosts,
+            networkSummary: builder.networkSummary)
         plan.lossWarnings = forecast.losses
         return plan
     }
@@ -134,7 +209,9 @@ public enum Planner {
     private static func deferralForUnknownAddons(_ input: PlanningInput, intent: Plan.Intent) -> Deferral? {
         guard !input.knowsWorkload else { return nil }
         // An update or a rolling update also completes an interrupted restore.
-        if input.state.restoring != nil, [.update, .restore, .roll].contains(intent) { return .restore }
+        if input.state.restoring != nil, [.update, .restore, .roll].contains(intent) {
+            return .restore
+        }
         return input.isUpdate(intent) ? .apiDown : nil
     }
 
@@ -155,25 +232,31 @@ public enum Planner {
     }
 
     private static func check(_ selection: RollSelection, _ input: PlanningInput) throws {
-        let missing: (what: String, known: [String])? =
-            switch selection.group {
-            case .pool(let name) where !input.desired.spec.poolNames.contains(name):
-                ("pool '\(name)'", input.desired.spec.poolNames)
-            case .role(.bastion) where !input.desired.spec.hasBastion:
-                ("bastion", input.desired.spec.poolNames)
-            case .role(.worker) where input.desired.spec.pools.isEmpty:
-                ("worker pool", input.desired.spec.poolNames)
-            case .machine(let name) where input.state.machines[name] == nil:
-                ("machine '\(name)'", input.state.machines.keys.sorted())
-            default: nil
-            }
-        guard let missing else { return }
-        throw SlipwayError(
-            .notFound, at: Address(.cluster, input.state.name), doing: "planning the rolling update",
-            cause: "the cluster has no \(missing.what)",
-            hint: missing.known.isEmpty
-                ? "it has no machines yet; create them: \(slipway: "update cluster \(input.state.name) --yes")"
-                : "the cluster has: \(missing.known.joined(separator: ", "))")
+        let spec = input.desired.spec
+        func notFound(_ what: String, known: [String]) -> SlipwayError {
+            let hint: Advice =
+                if known.isEmpty {
+                    "it has no machines yet; create them: \(slipway: "update cluster \(input.state.name) --yes")"
+                } else {
+                    "the cluster has: \(known.joined(separator: ", "))"
+                }
+            return SlipwayError(
+                .notFound, at: Address(.cluster, input.state.name), doing: "planning the rolling update",
+                cause: "the cluster has no \(what)", hint: hint)
+        }
+
+        switch selection.group {
+        case .pool(let name) where !spec.poolNames.contains(name):
+            throw notFound("pool '\(name)'", known: spec.poolNames)
+        case .role(.bastion) where !spec.hasBastion:
+            throw notFound("bastion", known: spec.poolNames)
+        case .role(.worker) where spec.pools.isEmpty:
+            throw notFound("worker pool", known: spec.poolNames)
+        case .machine(let name) where input.state.machines[name] == nil:
+            throw notFound("machine '\(name)'", known: input.state.machines.keys.sorted())
+        default:
+            break
+        }
     }
 
     /// Checks that `desired` changes nothing that cannot change once machines exist.
@@ -182,28 +265,13 @@ public enum Planner {
         let old = state.desired.spec
         let new = desired.spec
         guard !state.machines.isEmpty || state.network != nil else { return }
-        func refuse(_ field: String, _ old: String, _ new: String) -> SlipwayError {
-            SlipwayError(
-                .refused, at: Address(.cluster, state.name), doing: "planning",
-                cause: "\(field) cannot be changed while the cluster exists (\(old) -> \(new))", hint: "set it back to \(old)")
-        }
-        if old.network.podCIDR != new.network.podCIDR {
-            throw refuse("spec.network.podCIDR", "\(old.network.podCIDR)", "\(new.network.podCIDR)")
-        }
-        if old.network.serviceCIDR != new.network.serviceCIDR {
-            throw refuse("spec.network.serviceCIDR", "\(old.network.serviceCIDR)", "\(new.network.serviceCIDR)")
-        }
-        if old.network.connectsPods != new.network.connectsPods {
-            let names = [old, new].map { ($0.network.provider ?? .bridge).rawValue }
-            throw refuse("spec.network.provider", names[0], names[1])
-        }
-        // A switch would cut off Services, or leave kube-proxy's stale rules on running nodes.
-        if old.network.runsKubeProxy != new.network.runsKubeProxy {
-            throw refuse("spec.network.kubeProxy", "\(old.network.runsKubeProxy)", "\(new.network.runsKubeProxy)")
-        }
-        try EvenControlPlane.check(desired, existing: max(old.controlPlane.count, state.machines.controlPlane.count))
+
+        try checkUnchangeableNetwork(state, desired: desired)
+        let controlPlaneSize = max(old.controlPlane.count, state.machines.controlPlane.count)
+        try EvenControlPlane.check(desired, existing: controlPlaneSize)
         try UpgradeRules.check(state, desired: desired)
         try checkIssuer(state, desired: desired)
+
         // Only here is it known that a spec without the setting belongs to a cluster with open ports.
         if new.exposesMetrics, let hosts = new.cloud.hosts, hosts.firewall != true {
             throw SlipwayError(
@@ -212,10 +280,36 @@ public enum Planner {
                 hint: "set spec.cloud.hosts.firewall to true")
         }
         if old.cloud.provider != new.cloud.provider {
-            throw refuse("spec.cloud.provider", old.cloud.provider.rawValue, new.cloud.provider.rawValue)
+            throw refusal(toChange: "spec.cloud.provider", from: old.cloud.provider.rawValue, to: new.cloud.provider.rawValue, in: state)
         }
         if let change = new.cloud.settings.immutableChange(since: old.cloud, network: state.network) {
-            throw refuse(change.field, change.old ?? "none", change.new ?? "none")
+            throw refusal(toChange: change.field, from: change.old ?? "none", to: change.new ?? "none", in: state)
         }
+    }
+
+    private static func checkUnchangeableNetwork(_ state: ClusterState, desired: Cluster) throws {
+        let old = state.desired.spec.network
+        let new = desired.spec.network
+        if old.podCIDR != new.podCIDR {
+            throw refusal(toChange: "spec.network.podCIDR", from: "\(old.podCIDR)", to: "\(new.podCIDR)", in: state)
+        }
+        if old.serviceCIDR != new.serviceCIDR {
+            throw refusal(toChange: "spec.network.serviceCIDR", from: "\(old.serviceCIDR)", to: "\(new.serviceCIDR)", in: state)
+        }
+        if old.connectsPods != new.connectsPods {
+            let oldProvider = old.provider ?? .bridge
+            let newProvider = new.provider ?? .bridge
+            throw refusal(toChange: "spec.network.provider", from: oldProvider.rawValue, to: newProvider.rawValue, in: state)
+        }
+        // A switch would cut off Services, or leave kube-proxy's stale rules on running nodes.
+        if old.runsKubeProxy != new.runsKubeProxy {
+            throw refusal(toChange: "spec.network.kubeProxy", from: "\(old.runsKubeProxy)", to: "\(new.runsKubeProxy)", in: state)
+        }
+    }
+
+    private static func refusal(toChange field: String, from old: String, to new: String, in state: ClusterState) -> SlipwayError {
+        SlipwayError(
+            .refused, at: Address(.cluster, state.name), doing: "planning",
+            cause: "\(field) cannot be changed while the cluster exists (\(old) -> \(new))", hint: "set it back to \(old)")
     }
 }

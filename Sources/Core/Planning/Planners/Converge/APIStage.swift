@@ -25,13 +25,15 @@ struct APIStage {
             let started = builder.start([.apiAddress, .apiserver], part: "api", on: machine, of: fleet, after: prepared[machine])
             prepared.append(started, to: machine)
         }
+
         let ready = waitForAPI(after: prepared)
         // Nodes can register without these services, so no step waits for them.
         for machine in fleet.controlPlane {
             let services: [NodeService] = [.controllerManager, .scheduler, .etcdBackup]
             builder.start(services, part: "controllers", on: machine, of: fleet, after: prepared[machine] + ready)
         }
-        return APISteps(prepared: prepared, runtimes: runtimes, ready: ready, manifests: applyManifests(after: ready))
+        let manifests = applyManifests(after: ready)
+        return APISteps(prepared: prepared, runtimes: runtimes, ready: ready, manifests: manifests)
     }
 
     /// Starts the container runtime before the API is up. Only for new clusters, because in an existing one kubelet may be held back until
@@ -50,35 +52,52 @@ struct APIStage {
     /// Nodes that need repair or are joining go first.
     private func updateActiveMembers(after membership: [String], _ prepared: inout StepsByMachine) throws {
         let delivery = Delivery(fleet: fleet, builder: builder, network: network)
-        var turn = membership + prepared.steps(of: fleet.controlPlane.filter { !fleet.isActiveMember($0) })
+        let repairedOrJoining = fleet.controlPlane.filter { !fleet.isActiveMember($0) }
+        var turn = membership + prepared.steps(of: repairedOrJoining)
         for machine in fleet.controlPlane where fleet.isActiveMember(machine) && !fleet.changedInPlace.contains(machine.design.name) {
             let digest = try fleet.input.content.specDigest(machine.design)
             let before = prepared.steps(of: machine, or: network.prerequisites)
-            guard let delivered = try delivery.deliver(to: machine, digest: digest, after: before, turn: turn, prepared: prepared) else {
-                continue
-            }
+            let delivered = try delivery.deliver(to: machine, digest: digest, after: before, turn: turn, prepared: prepared)
+            guard let delivered else { continue }
             prepared[machine] = delivered
             turn = delivered
         }
     }
 
     private func waitForAPI(after prepared: StepsByMachine) -> [String] {
-        let controlPlane = fleet.controlPlane
         let isReady = fleet.input.observation.cluster.api.status == .ready
-        let quorum = EtcdQuorum(voters: controlPlane.count)
-        // An unreachable node only blocks the nodes that are changed after it, because the others still serve the API.
-        let isBlocked = controlPlane.contains(where: fleet.isSilent)
-        // Workers need the API, not all of its servers. While a majority serves, they don't wait for the others to be repaired or replaced.
-        let active = controlPlane.count(where: fleet.isActiveMember)
-        let isDegraded = isReady && active < controlPlane.count && quorum.isMet(by: active)
-        let awaited = isDegraded ? [] : controlPlane.filter { !isBlocked || !fleet.isSilent($0) && !fleet.isActiveMember($0) }
-        // If etcd has no quorum without the hosts that are down, the API can't come up unless they do.
-        let down = controlPlane.filter(fleet.isHostDown)
-        let needed = !isReady && !quorum.isMet(by: controlPlane.count - down.count) ? down : []
-        let changes = prepared.steps(of: awaited + needed)
+        var awaited = machinesToAwait(isAPIReady: isReady)
+        if !isReady {
+            awaited += downHostsNeededForQuorum
+        }
+        let changes = prepared.steps(of: awaited)
         guard !changes.isEmpty || !isReady else { return [] }
+
         let reason = Reason("API", new: "answers at the cluster's address")
         return [builder.add(Address(.cluster, fleet.name), .cluster(.waitForAPI), after: changes, reason: reason)]
+    }
+
+    private var quorum: EtcdQuorum { EtcdQuorum(voters: fleet.controlPlane.count) }
+
+    /// Returns the control plane machines whose steps come before the wait for the API.
+    private func machinesToAwait(isAPIReady: Bool) -> [MachineSituation] {
+        let controlPlane = fleet.controlPlane
+        // Workers need the API, not all of its servers. While a majority serves, they don't wait for the others to be repaired or replaced.
+        let active = controlPlane.count(where: fleet.isActiveMember)
+        let onlyMajorityServes = active < controlPlane.count && quorum.isMet(by: active)
+        if isAPIReady, onlyMajorityServes {
+            return []
+        }
+
+        // An unreachable node only blocks the nodes that are changed after it, because the others still serve the API.
+        guard controlPlane.contains(where: fleet.isSilent) else { return controlPlane }
+        return controlPlane.filter { !fleet.isSilent($0) && !fleet.isActiveMember($0) }
+    }
+
+    /// If etcd has no quorum without the hosts that are down, the API can't come up unless they do.
+    private var downHostsNeededForQuorum: [MachineSituation] {
+        let down = fleet.controlPlane.filter(fleet.isHostDown)
+        return quorum.isMet(by: fleet.controlPlane.count - down.count) ? [] : down
     }
 
     private func applyManifests(after: [String]) -> [String] {

@@ -10,13 +10,17 @@ struct BastionSteps {
     /// Returns the steps that logins to nodes wait for.
     func plan() -> [String] {
         let changeSet = fleet.bastions
-        for (entry, reason) in changeSet.leaving { builder.removeMachine(entry, of: fleet, after: prerequisites, reason: reason) }
+        for (entry, reason) in changeSet.leaving {
+            builder.removeMachine(entry, of: fleet, after: prerequisites, reason: reason)
+        }
         // Don't wait for an unreachable bastion that is being replaced anyway.
         if changeSet.comesFirst, changeSet.swap != nil {
             planSwap()
             return []
         }
-        return (changeSet.kept + changeSet.added.map { MachineSituation($0, input: fleet.input) }).compactMap { machine in
+
+        let added = changeSet.added.map { MachineSituation($0, input: fleet.input) }
+        return (changeSet.kept + added).compactMap { machine in
             let login = planLogin(to: machine)
             deliverLogins(to: machine)
             return login
@@ -25,7 +29,9 @@ struct BastionSteps {
 
     private func planLogin(to machine: MachineSituation) -> String? {
         let name = machine.design.name
-        if machine.needsCreation { return bringUp(machine.design, after: prerequisites) }
+        if machine.needsCreation {
+            return bringUp(machine.design, after: prerequisites)
+        }
         if machine.needsStart {
             let started = builder.add(
                 Address(.machine, name), .cloud(.startMachine), after: prerequisites,
@@ -39,13 +45,15 @@ struct BastionSteps {
     /// Delivers the authorized keys, which are a bastion's only content. No step waits for this, because current logins keep working.
     private func deliverLogins(to machine: MachineSituation) {
         // Spec errors are reported when the nodes' content is planned.
-        guard let digest = try? fleet.input.content.specDigest(machine.design),
-            machine.facts?.specDigest != digest || machine.facts?.damagedFiles.isEmpty == false
-        else { return }
+        guard let digest = try? fleet.input.content.specDigest(machine.design) else { return }
+        let isDamaged = machine.facts?.damagedFiles.isEmpty == false
+        guard machine.facts?.specDigest != digest || isDamaged else { return }
+
         let host = Address(.host, machine.design.name)
         let connected = Step.id(host, .connect)
         builder.add(
-            host, .machine(.installContent(specDigest: digest)), after: builder.contains(connected) ? [connected] : prerequisites,
+            host, .machine(.installContent(specDigest: digest)),
+            after: builder.contains(connected) ? [connected] : prerequisites,
             reason: Reason("logins", old: machine.facts?.specDigest.map(\.abbreviated), new: digest.abbreviated))
     }
 
@@ -53,7 +61,10 @@ struct BastionSteps {
     func planSwap() {
         guard fleet.bastions.replaced != nil || fleet.bastions.swap != nil else { return }
         let others = builder.steps.map(\.id)
-        if let (entry, reason) = fleet.bastions.replaced { builder.removeMachine(entry, of: fleet, after: others, reason: reason) }
+        if let (entry, reason) = fleet.bastions.replaced {
+            builder.removeMachine(entry, of: fleet, after: others, reason: reason)
+        }
+
         guard let swap = fleet.bastions.swap else { return }
         let ready = bringUp(swap.new, after: prerequisites)
         deliverLogins(to: MachineSituation(swap.new, input: fleet.input))

@@ -8,7 +8,11 @@ struct ControlPlaneRemoval {
     /// Removes a member whose etcd isn't running. Returns the step after which it has left etcd.
     func removeDead(_ machine: Retirement, after: [String]) -> String {
         let left = leaveEtcd(machine.entry.name, after: after, reason: machine.reason)
-        delete(machine, after: machine.method == .drain ? drain(machine, after: [left]) : [left])
+        var before = [left]
+        if machine.method == .drain {
+            before = drain(machine, after: before)
+        }
+        delete(machine, after: before)
         return left
     }
 
@@ -17,18 +21,21 @@ struct ControlPlaneRemoval {
         var before = after
         if machine.method == .drain {
             before = drain(machine, after: before)
-            let services = fleet.stoppable([.apiAddress, .apiserver, .controllerManager, .scheduler], on: machine)
-            if !services.isEmpty {
-                before = [
-                    builder.add(
-                        Address(.service, "\(machine.entry.name)/control-plane"), .machine(.stopServices(services: services)),
-                        after: before,
-                        guards: [.etcdQuorum], reason: Reason("services", old: "active", new: "others continue"))
-                ]
-            }
+            before = stopControlPlaneServices(on: machine, after: before)
         }
         // A stopped member still counts, so in a cluster of two the other one would lose its quorum.
-        return delete(machine, after: [leaveEtcd(machine.entry.name, after: before, reason: machine.reason)])
+        let left = leaveEtcd(machine.entry.name, after: before, reason: machine.reason)
+        return delete(machine, after: [left])
+    }
+
+    /// Stops the services above etcd, if any can be stopped.
+    private func stopControlPlaneServices(on machine: Retirement, after: [String]) -> [String] {
+        let services = fleet.stoppable([.apiAddress, .apiserver, .controllerManager, .scheduler], on: machine)
+        guard !services.isEmpty else { return after }
+        let stopped = builder.add(
+            Address(.service, "\(machine.entry.name)/control-plane"), .machine(.stopServices(services: services)),
+            after: after, guards: [.etcdQuorum], reason: Reason("services", old: "active", new: "others continue"))
+        return [stopped]
     }
 
     func leaveEtcd(_ name: String, after: [String], reason: Reason) -> String {

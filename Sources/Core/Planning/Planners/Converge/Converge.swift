@@ -9,7 +9,9 @@ struct Converge {
     init(_ input: PlanningInput, fleet changes: Fleet) throws {
         fleet = try FleetSituation(changes, input: input)
         builder.warnings = fleet.silentHostWarnings + changes.selectionWarnings
-        for (name, condition) in (input.observation.cloud.hostConditions ?? [:]).sorted(by: { $0.key < $1.key }) where condition.hasData {
+
+        let conditions = input.observation.cloud.hostConditions ?? [:]
+        for (name, condition) in conditions.sorted(by: { $0.key < $1.key }) where condition.hasData {
             guard input.state.machines[name] != nil else { continue }
             builder.warnings.append("the host of \(name) has lost its claim file, so it is cleaned without a drain; its volumes stay")
         }
@@ -22,12 +24,14 @@ struct Converge {
     func build(updatesRecoveryBundles: Bool, forgetsNodes: Bool, removesAddons: Bool) throws {
         try check()
         defer { builder.sort() }
+
         let returnedHosts = forgetsNodes ? ReturnedHosts(input: fleet.input, builder: builder) : nil
         let network = try NetworkStage(fleet: fleet, builder: builder).plan(cleaning: returnedHosts)
         guard !fleet.bastions.comesFirst else {
             builder.warnings.append("the machines are unreachable without the bastion: the remaining changes are planned once it is up")
             return
         }
+
         let machines = try MachineStage(fleet: fleet, builder: builder, network: network).plan()
         let etcd = EtcdStage(fleet: fleet, builder: builder, network: network).plan(after: machines)
         let api = try APIStage(fleet: fleet, builder: builder, network: network).plan(after: etcd)
@@ -61,9 +65,12 @@ struct Converge {
         defer { builder.sort() }
         let network = try NetworkStage(fleet: fleet, builder: builder).plan()
         guard !fleet.bastions.comesFirst else { return }
+
         let stage = MachineStage(fleet: fleet, builder: builder, network: network)
         var machines = MachineSteps()
-        for machine in fleet.all { try stage.planRoute(of: machine, &machines) }
+        for machine in fleet.all {
+            try stage.planRoute(of: machine, &machines)
+        }
         for machine in fleet.controlPlane where names.contains(machine.design.name) {
             try stage.planContent(of: [machine], &machines)
             builder.add(
@@ -78,7 +85,9 @@ struct Converge {
     func buildOfflineRenewal() throws {
         let stage = MachineStage(fleet: fleet, builder: builder, network: NetworkSteps())
         var machines = MachineSteps()
-        for machine in fleet.controlPlane where machine.facts != nil { try stage.planContentWhileStopped(of: machine, &machines) }
+        for machine in fleet.controlPlane where machine.facts != nil {
+            try stage.planContentWhileStopped(of: machine, &machines)
+        }
         builder.sort()
     }
 
@@ -91,7 +100,9 @@ struct Converge {
                 cause: "the cluster was never fully created, and it has no control plane machine",
                 hint: "finish creating it: \(slipway: "update cluster \(fleet.name) --yes")")
         }
-        if !fleet.mark.isInitialised { try EvenControlPlane.check(fleet.input.desired, existing: 0) }
+        if !fleet.mark.isInitialised {
+            try EvenControlPlane.check(fleet.input.desired, existing: 0)
+        }
         try fleet.refuseUnknown()
     }
 }

@@ -14,63 +14,93 @@ struct Delivery {
     func deliver(to machine: MachineSituation, digest: String, after: [String], turn: [String] = [], prepared: StepsByMachine) throws
         -> [String]?
     {
-        let name = machine.design.name
-        let host = Address(.host, name)
-        let facts = machine.facts
-        let version = machine.design.version ?? fleet.version
-        let companions = try fleet.companionBinaries(for: machine.design.role, version)
-        let needsBinaries = facts?.binaries != version || facts?.companions ?? [] != companions
-        let differs = facts?.specDigest != digest
-        let damaged = facts?.damagedFiles ?? []
-        let renewal = CertificateRenewal.reason(for: facts, now: fleet.input.now)
-        guard needsBinaries || differs || !damaged.isEmpty || renewal != nil else { return nil }
+        let host = Address(.host, machine.design.name)
+        let binariesReason = try reasonForBinaries(on: machine)
+        let contentReason = reasonForContent(on: machine, digest: digest)
+        guard binariesReason != nil || contentReason != nil else { return nil }
+
         // If the machine is just starting or is unreachable, the steps inspect it again when they run.
-        let unseen = machine.lacksFacts && machine.entry?.providerID != nil
         let connected = builder.add(
-            host, .machine(.connect), after: after + network.bastions, guards: fleet.isHostDown(machine) ? [.hostResponds] : [],
-            reason: machine.unreachable.map { Reason("login", old: $0, new: "verified") } ?? Reason("login", new: "verified"))
-        var done = [connected]
-        // On a new machine, files and binaries can be installed in parallel.
-        let isNew = machine.needsCreation || facts.map { $0.binaries == nil && $0.specDigest == nil } ?? false
-        if needsBinaries {
-            done.append(
-                builder.add(
-                    host, .machine(.installBinaries(version: version)), after: [connected] + uploads(before: machine, among: prepared),
-                    reason: facts?.binaries == version
-                        ? Reason(binaries: facts?.companions ?? [], changingTo: companions)
-                        : Reason(
-                            "kubernetesVersion", old: unseen ? Reason.unknownValue : facts?.binaries.map { "\($0)" }, new: "\(version)")))
+            host, .machine(.connect), after: after + network.bastions,
+            guards: fleet.isHostDown(machine) ? [.hostResponds] : [],
+            reason: Reason("login", old: machine.unreachable, new: "verified"))
+        var steps = [connected]
+
+        if let binariesReason {
+            let installed = builder.add(
+                host, .machine(.installBinaries(version: version(for: machine))),
+                after: [connected] + uploads(before: machine, among: prepared), reason: binariesReason)
+            steps.append(installed)
         }
-        if differs || !damaged.isEmpty || renewal != nil {
-            let reruns = !damaged.isEmpty && NodeSettings(of: machine.design, in: fleet.spec).rerunsSetupScript(after: damaged)
-            let rerun = reruns ? "; runs setupScript" : ""
-            let reason =
-                damaged.isEmpty
-                ? !differs && renewal != nil
-                    ? renewal ?? Reason("certificates")
-                    : Reason("content", old: unseen ? Reason.unknownValue : facts?.specDigest.map(\.abbreviated), new: digest.abbreviated)
-                : Reason("content", old: "missing or \(Reason.damage): \(damaged.joined(separator: ", "))\(rerun)", new: digest.abbreviated)
-            done.append(
-                builder.add(
-                    host, .machine(.installContent(specDigest: digest)), after: (isNew ? [connected] : done) + turn,
-                    // This restarts services, so only one control plane node changes at a time and the API stays up.
-                    tokens: fleet.mark.isInitialised && machine.design.role == .controlPlane
-                        ? [.unavailable(pool: machine.design.pool)] : [],
-                    reason: fleet.settingsChange(of: machine)?.reason ?? reason))
+
+        if let contentReason {
+            // On a new machine, files and binaries can be installed in parallel.
+            let before = isNew(machine) ? [connected] : steps
+            // This restarts services, so only one control plane node changes at a time and the API stays up.
+            let takesTurns = fleet.mark.isInitialised && machine.design.role == .controlPlane
+            let installed = builder.add(
+                host, .machine(.installContent(specDigest: digest)), after: before + turn,
+                tokens: takesTurns ? [.unavailable(pool: machine.design.pool)] : [],
+                reason: fleet.settingsChange(of: machine)?.reason ?? contentReason)
+            steps.append(installed)
         }
-        return done
+        return steps
+    }
+
+    private func version(for machine: MachineSituation) -> KubernetesVersion { machine.design.version ?? fleet.version }
+
+    /// Returns whether nothing has been installed on the machine yet.
+    private func isNew(_ machine: MachineSituation) -> Bool {
+        if machine.needsCreation {
+            return true
+        }
+        guard let facts = machine.facts else { return false }
+        return facts.binaries == nil && facts.specDigest == nil
+    }
+
+    /// Returns nil if the machine has the right binaries.
+    private func reasonForBinaries(on machine: MachineSituation) throws -> Reason? {
+        let facts = machine.facts
+        let version = version(for: machine)
+        let companions = try fleet.companionBinaries(for: machine.design.role, version)
+        guard facts?.binaries == version else {
+            let old = machine.existsWithoutFacts ? Reason.unknownValue : facts?.binaries.map { "\($0)" }
+            return Reason("kubernetesVersion", old: old, new: "\(version)")
+        }
+
+        let installed = facts?.companions ?? []
+        return installed == companions ? nil : Reason(binaries: installed, changingTo: companions)
+    }
+
+    /// Returns nil if the machine's files are current and intact, and its certificates need no renewal.
+    private func reasonForContent(on machine: MachineSituation, digest: String) -> Reason? {
+        let facts = machine.facts
+        if let damaged = facts?.damagedFiles, !damaged.isEmpty {
+            var old = "missing or \(Reason.damage): \(damaged.joined(separator: ", "))"
+            if NodeSettings(of: machine.design, in: fleet.spec).rerunsSetupScript(after: damaged) {
+                old += "; runs setupScript"
+            }
+            return Reason("content", old: old, new: digest.abbreviated)
+        }
+        if facts?.specDigest != digest {
+            let old = machine.existsWithoutFacts ? Reason.unknownValue : facts?.specDigest.map(\.abbreviated)
+            return Reason("content", old: old, new: digest.abbreviated)
+        }
+        return CertificateRenewal.reason(for: facts, now: fleet.input.now)
     }
 
     /// Returns the steps that a machine's upload yields to. Uploads share one link, so a new control plane gets it first, and starts while
     /// the workers receive their binaries.
     private func uploads(before machine: MachineSituation, among prepared: StepsByMachine) -> [String] {
-        guard !fleet.mark.isInitialised, machine.design.role == .worker, fleet.spec.assets.isFolder,
-            !fleet.spec.cloud.provider.traits.sharesHost
-        else {
-            return []
-        }
-        return prepared.steps(of: fleet.controlPlane)
+        guard !fleet.mark.isInitialised, machine.design.role == .worker else { return [] }
+        let uploadsShareLink = fleet.spec.assets.isFolder && !fleet.spec.cloud.provider.traits.sharesHost
+        return uploadsShareLink ? prepared.steps(of: fleet.controlPlane) : []
     }
+}
+
+extension MachineSituation {
+    /// Whether the machine was created, but what is installed on it isn't known.
+    var existsWithoutFacts: Bool { lacksFacts && entry?.providerID != nil }
 }
 
 extension Reason {

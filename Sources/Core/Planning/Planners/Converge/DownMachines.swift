@@ -12,6 +12,7 @@ struct DownMachines {
     init(_ fleet: Fleet, input: PlanningInput) {
         // A plan that is limited to one pool, such as a repair, may be cut down to the steps of one machine.
         guard input.onlyPools == nil else { return }
+
         let control = fleet.controlPlaneChanges
         var retired: [Retirement] = control.leaving + control.swaps.map(\.old) + control.changes.map(\.machine)
         var down: [Retirement] = []
@@ -24,6 +25,7 @@ struct DownMachines {
             candidates += replaced.filter { $0.method != .drain }
             down += candidates.filter { Self.goesFirst($0, input: input) }
         }
+
         drained = retired.filter { !$0.condition.isRemovedFirst }.map(\.entry.name)
         guard !drained.isEmpty else { return }
         for method in [Retirement.Method.unlist, .stop, .drain] {
@@ -38,7 +40,8 @@ struct DownMachines {
         let entry = machine.entry
         guard machine.condition.isRemovedFirst, entry.providerID != nil else { return false }
         // An unreachable host can't be released while the spec lists it, and its failure must not block the others.
-        if input.seen.machines[entry.name]?.isSilent == true, PoolHosts(entry.pool, of: input.desired.spec)?.lists(entry.design) == true {
+        let isSilent = input.seen.machines[entry.name]?.isSilent == true
+        if isSilent, PoolHosts(entry.pool, of: input.desired.spec)?.lists(entry.design) == true {
             return false
         }
         // A machine that is still being set up has no pods.
@@ -50,17 +53,28 @@ struct DownMachines {
         let deletions: [String] = names.map { Step.id(Address(.node, $0), .deleteNode) }
         guard let last = deletions.last else { return }
         // A chain keeps the plan linear in size, because each drain then depends on one step.
-        for (earlier, later) in zip(deletions, deletions.dropFirst()) { builder.amend(later) { $0.after.append(earlier) } }
-        let dependencies: [String: [String]] = Dictionary(builder.steps.map { ($0.id, $0.after) }, uniquingKeysWith: { first, _ in first })
-        var needed: Set<String> = []
-        var queue = [last]
-        while let id = queue.popLast() {
-            if needed.insert(id).inserted { queue += dependencies[id] ?? [] }
+        for (earlier, later) in zip(deletions, deletions.dropFirst()) {
+            builder.amend(later) { $0.after.append(earlier) }
         }
+
+        let awaited = Self.steps(leadingTo: last, in: builder)
         for name in drained {
             let cordon = Step.id(Address(.node, name), .cordonNode)
-            guard builder.contains(cordon), !needed.contains(cordon) else { continue }
+            guard builder.contains(cordon), !awaited.contains(cordon) else { continue }
             builder.amend(cordon) { $0.after.append(last) }
         }
+    }
+
+    /// Returns the step and all steps that it waits for, directly or not.
+    private static func steps(leadingTo last: String, in builder: PlanBuilder) -> Set<String> {
+        let dependencies: [String: [String]] = Dictionary(builder.steps.map { ($0.id, $0.after) }, uniquingKeysWith: { first, _ in first })
+        var found: Set<String> = []
+        var queue = [last]
+        while let id = queue.popLast() {
+            if found.insert(id).inserted {
+                queue += dependencies[id] ?? []
+            }
+        }
+        return found
     }
 }

@@ -35,24 +35,32 @@ final class FleetSituation {
         self.input = input
         self.spec = spec
         self.version = version
+
         let machines = fleet.machines.map { MachineSituation($0, input: input) }
         controlPlane = machines.filter { $0.design.role == .controlPlane }
-        workers = machines.filter { $0.design.role == .worker && !$0.isSilentWorker && !input.unrepaired.contains($0.design.name) }
+        workers = machines.filter { machine in
+            let isLeftAlone = machine.isSilentWorker || input.unrepaired.contains(machine.design.name)
+            return machine.design.role == .worker && !isLeftAlone
+        }
         silentWorkers = machines.filter(\.isSilentWorker)
         all = controlPlane + workers
         situations = all.keyed(by: \.design.name)
+
         var summaries: [String: [String: String]] = [:]
         for machine in machines where summaries[machine.design.pool] == nil {
             summaries[machine.design.pool] = NodeSettings(of: machine.design, in: spec).summary
         }
         settingsSummaries = summaries
+
         control = fleet.controlPlaneChanges
         mark = ControlPlaneRules.mark(input)
         poolChanges = fleet.poolChanges
         finishesUpgrade = fleet.finishesUpgrade
         bastions = fleet.bastions
-        changedInPlace = Set((fleet.controlPlaneChanges.changes + fleet.poolChanges.flatMap(\.changes)).map(\.machine.entry.name))
-            .union(fleet.poolChanges.filter { !$0.isInSpec }.flatMap(\.kept).map(\.name))
+
+        let inPlaceChanges = fleet.controlPlaneChanges.changes + fleet.poolChanges.flatMap(\.changes)
+        let inRemovedPools = fleet.poolChanges.filter { !$0.isInSpec }.flatMap(\.kept)
+        changedInPlace = Set(inPlaceChanges.map(\.machine.entry.name)).union(inRemovedPools.map(\.name))
         downMachines = DownMachines(fleet, input: input)
     }
 
@@ -67,8 +75,9 @@ final class FleetSituation {
         let catchUp: Advice? = all.contains(where: \.needsCreation) ? "\(slipway: "update cluster \(name) --yes")" : nil
         return (silentWorkers + controlPlane.filter(isHostDown)).map { machine in
             let effect = machine.design.role == .worker ? " and is left as it is" : ", which blocks changes to the control plane"
+            let cause = machine.unreachable ?? "not checked"
             let advice = machine.entry.flatMap { input.state.adviceForSilentHost(of: $0, among: silent) }
-            return "\(machine.design.name) does not answer\(effect) (\(machine.unreachable ?? "not checked"))\(advice, after: "; ")"
+            return "\(machine.design.name) does not answer\(effect) (\(cause))\(advice, after: "; ")"
                 + "\(catchUp, after: "; once it is back, its pods reach those of the new hosts only after: ")"
         }
     }
@@ -81,13 +90,15 @@ final class FleetSituation {
     /// Returns the steps that finish the interrupted upgrades of workers. Omits unreachable workers, so that no step waits for them.
     /// - Parameter pool: The pool, or nil for all pools.
     func validationsOfUnfinishedWorkers(in pool: String? = nil) -> [String] {
-        unfinishedUpgrades.filter { $0.role == .worker && situations[$0.name]?.unreachable == nil }
-            .filter { pool == nil || $0.pool == pool }
-            .map { Step.id(Address(.node, $0.name), .validateNode) }
+        let reachable = unfinishedUpgrades.filter { $0.role == .worker && situations[$0.name]?.unreachable == nil }
+        let inPool = reachable.filter { pool == nil || $0.pool == pool }
+        return inPool.map { Step.id(Address(.node, $0.name), .validateNode) }
     }
 
     func companionBinaries(for role: MachineRole, _ version: KubernetesVersion) throws -> [String] {
-        if let known = knownCompanions[role]?[version] { return known }
+        if let known = knownCompanions[role]?[version] {
+            return known
+        }
         let companions = try NodeBinaries(for: role, version, of: spec).companions
         knownCompanions[role, default: [:]][version] = companions
         return companions
@@ -102,15 +113,20 @@ final class FleetSituation {
 
     /// Returns whether the machine is a voting member of etcd, and runs both etcd and the API server.
     func isActiveMember(_ machine: MachineSituation) -> Bool {
-        mark.isInitialised && machine.design.role == .controlPlane && machine.isActive(.etcd) && machine.isActive(.apiserver)
-            && !isJoining(machine)
+        guard mark.isInitialised, machine.design.role == .controlPlane else { return false }
+        guard machine.isActive(.etcd), machine.isActive(.apiserver) else { return false }
+        return !isJoining(machine)
     }
 
     /// Returns whether the machine is not yet a voting member.
     func isJoining(_ machine: MachineSituation) -> Bool {
         guard let members = ControlPlaneRules.members(input) else { return machine.entry?.providerID == nil }
-        let own = members.first { $0.name == machine.design.name }
-        return own == nil || own?.isLearner == true || (machine.facts.map { !$0.hasEtcdData || $0.isFormingEtcd } ?? false)
+        guard let member = members.first(where: { $0.name == machine.design.name }) else { return true }
+        if member.isLearner {
+            return true
+        }
+        guard let facts = machine.facts else { return false }
+        return !facts.hasEtcdData || facts.isFormingEtcd
     }
 
     /// Returns whether the machine is running but unreachable while a control plane node is reachable.
@@ -124,7 +140,9 @@ final class FleetSituation {
     }
 
     func settingsChange(of machine: MachineSituation) -> SettingsChange? {
-        guard let facts = machine.facts, facts.settings ?? [:] != settingsSummaries[machine.design.pool] else { return nil }
+        guard let facts = machine.facts else { return nil }
+        let installed = facts.settings ?? [:]
+        guard installed != settingsSummaries[machine.design.pool] else { return nil }
         return SettingsChange(
             on: facts, to: NodeSettings(of: machine.design, in: spec), role: machine.design.role, nodeServices: spec.network.nodeServices)
     }
@@ -134,7 +152,10 @@ final class FleetSituation {
         // Systemd refuses to stop a unit that doesn't exist. An interrupted run may have partly released a host, and kubelet's unit may
         // have been deleted on any machine.
         if let facts = input.observation.hosts[machine.entry.name]?.facts {
-            return services.filter { facts.services[$0] != nil || machine.entry.host == nil && $0 != .kubelet }
+            return services.filter { service in
+                let mayLackUnit = machine.entry.host != nil || service == .kubelet
+                return !mayLackUnit || facts.services[service] != nil
+            }
         }
         guard !machine.isReached else { return services }
         return spec.cloud.provider.traits.sharesAPIAddress ? [] : services.filter { $0 == .apiAddress }

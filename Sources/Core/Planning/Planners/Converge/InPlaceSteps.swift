@@ -13,64 +13,102 @@ struct InPlaceSteps {
         _ change: InPlaceChange, pool: PoolSpec?, stopping services: [NodeService], after: [String], takes: [Token] = [],
         guards: [Guard] = []
     ) throws -> String {
-        let design = change.design
-        let name = design.name
-        let node = Address(.node, name)
-        let machine = Address(.machine, name)
-        let reason = change.machine.reason
-        let isControlPlane = design.role == .controlPlane
         var before = after
-        // Binaries are staged on all machines in parallel, and no machine is drained before its own have passed the check.
-        if let old = change.machine.entry.version, change.machine.isReached {
-            before.append(
-                builder.add(
-                    Address(.host, name), .machine(.stageBinaries(version: fleet.version)), after: network.prerequisites + network.bastions,
-                    reason: Reason("kubernetesVersion", old: "\(old)", new: "\(fleet.version)")))
+        if let staged = stageBinaries(for: change) {
+            before.append(staged)
         }
-        if change.machine.method == .drain {
-            let options = fleet.input.drain.options(keepingIn: pool)
-            before = [builder.add(node, .cluster(.cordonNode), after: before, takes: takes, guards: guards, reason: reason)]
-            before = [builder.add(node, .cluster(.drainNode(options: options)), after: before, reason: reason)]
-            var services = fleet.stoppable(services, on: change.machine)
-            // The machine keeps running, so stop the services that a shutdown would have stopped.
-            if change.instanceType == nil {
-                if fleet.spec.network.runsKubeProxy { services.append(.proxy) }
-                services += [.containerd] + (isControlPlane ? [.etcdBackup, .etcd] : [])
-            }
-            if !services.isEmpty {
-                before = [
-                    builder.add(
-                        Address(.service, "\(name)/stop"), .machine(.stopServices(services: services)), after: before,
-                        // The check before the drain may be minutes old by now.
-                        guards: isControlPlane && fleet.control.kept.count > 1 ? [.etcdQuorum] : [],
-                        reason: Reason("services", old: "active", new: "inactive"))
-                ]
-            }
+
+        let isDrained = change.machine.method == .drain
+        if isDrained {
+            let drained = drain(change, pool: pool, after: before, takes: takes, guards: guards)
+            let stopped = stopServices(services, for: change, after: drained)
+            before = [stopped ?? drained]
         }
+
         // The route comes first, because kubelet needs its pods to be reachable.
-        let route = [routes[name]].compactMap { $0 }
+        let route = routes[change.design.name]
         if let instanceType = change.instanceType {
-            let stopped = builder.add(
-                machine, .cloud(.stopMachine), after: before, takes: change.machine.method == .drain ? [] : takes, reason: reason)
-            let resized = builder.add(machine, .cloud(.resizeMachine(instanceType: instanceType)), after: [stopped], reason: reason)
-            before = [
-                builder.add(
-                    machine, .cloud(.startMachine), after: [resized] + route, reason: Reason("status", old: "stopped", new: "running"))
-            ]
-        } else {
-            before += route
+            before = [resize(change, to: instanceType, after: before, takes: isDrained ? [] : takes, route: route)]
+        } else if let route {
+            before.append(route)
         }
-        let delivered =
-            try Delivery(fleet: fleet, builder: builder, network: network).deliver(
-                to: MachineSituation(design, input: fleet.input), digest: fleet.input.content.specDigest(design), after: before,
-                prepared: nodes.prepared)
-            ?? [builder.add(Address(.host, name), .machine(.connect), after: before, reason: Reason("login", new: "verified"))]
-        let all = (isControlPlane ? NodeService.controlPlane : []) + fleet.spec.network.nodeServices
+
+        let delivered = try deliver(to: change.design, after: before)
+        return returnToService(change.design, after: delivered)
+    }
+
+    /// Binaries are staged on all machines in parallel, and no machine is drained before its own have passed the check.
+    private func stageBinaries(for change: InPlaceChange) -> String? {
+        guard let old = change.machine.entry.version, change.machine.isReached else { return nil }
+        return builder.add(
+            Address(.host, change.design.name), .machine(.stageBinaries(version: fleet.version)),
+            after: network.prerequisites + network.bastions,
+            reason: Reason("kubernetesVersion", old: "\(old)", new: "\(fleet.version)"))
+    }
+
+    private func drain(_ change: InPlaceChange, pool: PoolSpec?, after: [String], takes: [Token], guards: [Guard]) -> String {
+        let node = Address(.node, change.design.name)
+        let reason = change.machine.reason
+        let options = fleet.input.drain.options(keepingIn: pool)
+        let cordoned = builder.add(node, .cluster(.cordonNode), after: after, takes: takes, guards: guards, reason: reason)
+        return builder.add(node, .cluster(.drainNode(options: options)), after: [cordoned], reason: reason)
+    }
+
+    /// Returns nil if no service can be stopped.
+    private func stopServices(_ requested: [NodeService], for change: InPlaceChange, after drained: String) -> String? {
+        let design = change.design
+        let isControlPlane = design.role == .controlPlane
+        var services = fleet.stoppable(requested, on: change.machine)
+        // The machine keeps running, so stop the services that a shutdown would have stopped.
+        if change.instanceType == nil {
+            if fleet.spec.network.runsKubeProxy {
+                services.append(.proxy)
+            }
+            services.append(.containerd)
+            if isControlPlane {
+                services += [.etcdBackup, .etcd]
+            }
+        }
+        guard !services.isEmpty else { return nil }
+
+        // The check before the drain may be minutes old by now.
+        let checksQuorum = isControlPlane && fleet.control.kept.count > 1
+        return builder.add(
+            Address(.service, "\(design.name)/stop"), .machine(.stopServices(services: services)), after: [drained],
+            guards: checksQuorum ? [.etcdQuorum] : [], reason: Reason("services", old: "active", new: "inactive"))
+    }
+
+    /// Stops the machine, changes its type and starts it again. Returns the last step.
+    private func resize(_ change: InPlaceChange, to instanceType: String, after: [String], takes: [Token], route: String?) -> String {
+        let machine = Address(.machine, change.design.name)
+        let reason = change.machine.reason
+        let stopped = builder.add(machine, .cloud(.stopMachine), after: after, takes: takes, reason: reason)
+        let resized = builder.add(machine, .cloud(.resizeMachine(instanceType: instanceType)), after: [stopped], reason: reason)
+        return builder.add(
+            machine, .cloud(.startMachine), after: [resized, route], reason: Reason("status", old: "stopped", new: "running"))
+    }
+
+    /// Delivers what differs, or only verifies the login if nothing does.
+    private func deliver(to design: DesiredMachine, after: [String]) throws -> [String] {
+        let delivery = Delivery(fleet: fleet, builder: builder, network: network)
+        let machine = MachineSituation(design, input: fleet.input)
+        let digest = try fleet.input.content.specDigest(design)
+        if let delivered = try delivery.deliver(to: machine, digest: digest, after: after, prepared: nodes.prepared) {
+            return delivered
+        }
+        return [builder.add(Address(.host, design.name), .machine(.connect), after: after, reason: Reason("login", new: "verified"))]
+    }
+
+    /// Starts all services, then admits, uncordons and validates the node. Returns the last step.
+    private func returnToService(_ design: DesiredMachine, after: [String]) -> String {
+        let name = design.name
+        let controlPlaneServices = design.role == .controlPlane ? NodeService.controlPlane : []
+        let services = controlPlaneServices + fleet.spec.network.nodeServices
         let active = builder.add(
-            Address(.service, "\(name)/start"), .machine(.startServices(services: all)), after: delivered,
+            Address(.service, "\(name)/start"), .machine(.startServices(services: services)), after: after,
             reason: Reason("services", old: "inactive", new: "active"))
         let admitted = builder.add(
-            node, .cluster(.admitNode(design: fleet.input.content.node(design))), after: [active],
+            Address(.node, name), .cluster(.admitNode(design: fleet.input.content.node(design))), after: [active],
             reason: Reason("node", new: "verified again"))
         return reopen(name, after: [admitted])
     }
@@ -88,9 +126,14 @@ struct InPlaceSteps {
         var changed: [String] = []
         for design in fleet.unfinishedUpgrades {
             if design.role == .controlPlane {
-                changed = [reopen(design.name, after: changed.isEmpty ? nodes.controlPlaneSettled : changed)]
+                let before = changed.isEmpty ? nodes.controlPlaneSettled : changed
+                changed = [reopen(design.name, after: before)]
             } else {
-                _ = reopen(design.name, after: nodes.apiReady + [builder.admission(of: design.name)].compactMap(\.self))
+                var before = nodes.apiReady
+                if let admitted = builder.admission(of: design.name) {
+                    before.append(admitted)
+                }
+                _ = reopen(design.name, after: before)
             }
         }
         return changed

@@ -17,8 +17,12 @@ struct MachineStage {
     /// Leaves out the content of active control plane members, which `APIStage` delivers in turns.
     func plan() throws -> MachineSteps {
         var steps = MachineSteps()
-        for machine in fleet.all { planCreation(of: machine, &steps) }
-        for machine in fleet.all { try planRoute(of: machine, &steps) }
+        for machine in fleet.all {
+            planCreation(of: machine, &steps)
+        }
+        for machine in fleet.all {
+            try planRoute(of: machine, &steps)
+        }
         try planContent(of: fleet.all.filter { !fleet.isActiveMember($0) }, &steps)
         return steps
     }
@@ -26,11 +30,11 @@ struct MachineStage {
     func planCreation(of machine: MachineSituation, _ steps: inout MachineSteps) {
         guard machine.needsCreation else { return }
         let design = machine.design
-        steps.prepared[machine] = [
-            builder.add(
-                Address(.machine, design.name), .cloud(.createMachine(design: design)), after: network.prerequisites,
-                reason: Reason("machine", new: design.host.map { "\($0.address)" } ?? design.instanceType))
-        ]
+        let hostAddress = design.host.map { "\($0.address)" }
+        let created = builder.add(
+            Address(.machine, design.name), .cloud(.createMachine(design: design)), after: network.prerequisites,
+            reason: Reason("machine", new: hostAddress ?? design.instanceType))
+        steps.prepared[machine] = [created]
     }
 
     /// Also starts the machine if it is stopped.
@@ -43,40 +47,47 @@ struct MachineStage {
                 cause: "its pod range \(design.podCIDR) is routed to \(other), which exists and has pods in that range",
                 hint: "replace it: \(slipway: "rolling-update cluster \(fleet.name) --machine \(design.name) --yes")")
         }
+
         // The route comes first where it can, because kubelet starts at boot and must find its pods reachable. EC2 refuses a route to a
         // stopped instance.
         let startsFirst = machine.needsStart && !fleet.spec.cloud.provider.traits.sharesHost
-        if startsFirst { planStart(of: machine, &steps) }
+        if startsFirst {
+            planStart(of: machine, &steps)
+        }
         if lacksRoute {
             steps.routes[design.name] = builder.add(
                 Address(.route, design.name), .cloud(.setRoute(podCIDR: design.podCIDR, machine: design.name)),
                 after: network.prerequisites + steps.prepared[machine], reason: Reason("pod range", new: "\(design.podCIDR)"))
         }
-        if machine.needsStart, !startsFirst { planStart(of: machine, &steps) }
+        if machine.needsStart, !startsFirst {
+            planStart(of: machine, &steps)
+        }
     }
 
     private func planStart(of machine: MachineSituation, _ steps: inout MachineSteps) {
         let design = machine.design
-        var before = network.prerequisites + [steps.routes[design.name]].compactMap { $0 }
-        if let old = machine.entry?.instanceType, old != design.instanceType {
-            before.append(
-                builder.add(
-                    Address(.machine, design.name), .cloud(.resizeMachine(instanceType: design.instanceType)), after: network.prerequisites,
-                    reason: Reason("instanceType", old: old, new: design.instanceType)))
+        let address = Address(.machine, design.name)
+        var before = network.prerequisites
+        if let route = steps.routes[design.name] {
+            before.append(route)
         }
-        steps.prepared[machine].append(
-            builder.add(
-                Address(.machine, design.name), .cloud(.startMachine), after: before,
-                reason: Reason("status", old: "stopped", new: "running")))
+        if let old = machine.entry?.instanceType, old != design.instanceType {
+            let resized = builder.add(
+                address, .cloud(.resizeMachine(instanceType: design.instanceType)), after: network.prerequisites,
+                reason: Reason("instanceType", old: old, new: design.instanceType))
+            before.append(resized)
+        }
+        let started = builder.add(address, .cloud(.startMachine), after: before, reason: Reason("status", old: "stopped", new: "running"))
+        steps.prepared[machine].append(started)
     }
 
     func planContent(of machines: [MachineSituation], _ steps: inout MachineSteps) throws {
         let machines = machines.filter { !fleet.changedInPlace.contains($0.design.name) }
-        for (machine, digest) in zip(machines, fleet.input.content.specDigests(machines.map(\.design))) {
+        let digests = fleet.input.content.specDigests(machines.map(\.design))
+        for (machine, digest) in zip(machines, digests) {
             let before = steps.prepared.steps(of: machine, or: network.prerequisites)
-            guard let delivered = try delivery.deliver(to: machine, digest: digest.get(), after: before, prepared: steps.prepared) else {
-                continue
-            }
+            let delivered = try delivery.deliver(to: machine, digest: digest.get(), after: before, prepared: steps.prepared)
+            guard let delivered else { continue }
             steps.prepared[machine] = delivered
         }
     }
@@ -84,15 +95,16 @@ struct MachineStage {
     /// Stops the control plane services before delivering content. Without a quorum they serve no one, and a restarted etcd wouldn't become
     /// healthy.
     func planContentWhileStopped(of machine: MachineSituation, _ steps: inout MachineSteps) throws {
-        let services = [NodeService.apiserver, .controllerManager, .scheduler, .etcd].filter {
-            machine.facts?.services[$0].map { $0 != "inactive" } ?? false
-        }
+        let services = machine.facts?.etcdAndDependentsToStop ?? []
         guard !services.isEmpty else { return try planContent(of: [machine], &steps) }
+
         let before = steps.prepared.steps(of: machine, or: network.prerequisites)
         let address = Address(.service, "\(machine.design.name)/control-plane")
         let digest = try fleet.input.content.specDigest(machine.design)
         let after = before + [Step.id(address, .stopServices)]
         guard let delivered = try delivery.deliver(to: machine, digest: digest, after: after, prepared: steps.prepared) else { return }
+
+        // The delivery already waits for this step, which is needed only if something is delivered.
         builder.add(
             address, .machine(.stopServices(services: services)), after: before,
             reason: Reason("services", old: "without a quorum", new: "stopped for new content"))

@@ -13,7 +13,8 @@ struct NetworkStage {
     let builder: PlanBuilder
 
     func plan(cleaning returnedHosts: ReturnedHosts? = nil) throws -> NetworkSteps {
-        var prerequisites = try planSecrets() + (returnedHosts?.clean() ?? [])
+        var prerequisites = try planSecrets()
+        prerequisites += returnedHosts?.clean() ?? []
         prerequisites += try planNetwork(after: prerequisites)
         let bastions = BastionSteps(fleet: fleet, builder: builder, prerequisites: prerequisites).plan()
         return NetworkSteps(prerequisites: prerequisites, bastions: bastions)
@@ -21,7 +22,9 @@ struct NetworkStage {
 
     private func planSecrets() throws -> [String] {
         guard !fleet.input.hasSecrets else { return [] }
-        if fleet.mark != .none || fleet.input.state.dependsOnSecrets { throw fleet.input.state.lostSecrets(doing: "planning") }
+        if fleet.mark != .none || fleet.input.state.dependsOnSecrets {
+            throw fleet.input.state.lostSecrets(doing: "planning")
+        }
         let reason = Reason("certificate authorities and keys", new: "created once, stored encrypted")
         return [builder.add(Address(.secrets, fleet.name), .record(.ensureSecrets), reason: reason)]
     }
@@ -30,18 +33,23 @@ struct NetworkStage {
         let spec = fleet.input.state.networkSpec(fleet.spec)
         let known = fleet.input.state.network
         let observed = fleet.input.observation.cloud.network
-        let differences =
-            try spec.networkParts().map {
-                NetworkDifference.reasons(on: spec.cloud.provider, desired: $0, observed: observed?.parts ?? [:])
-            } ?? []
-        guard observed?.isUp != true || known != observed?.record || !differences.isEmpty else { return [] }
+        var differences: [Reason] = []
+        if let parts = try spec.networkParts() {
+            differences = NetworkDifference.reasons(on: spec.cloud.provider, desired: parts, observed: observed?.parts ?? [:])
+        }
+        let isUpAndRecorded = observed?.isUp == true && known == observed?.record
+        guard !isUpAndRecorded || !differences.isEmpty else { return [] }
+
         let cidr = known?.cidr ?? spec.cloud.settings.machineRange
-        let summary: String? = observed == nil ? try spec.networkSummary() : nil
-        builder.networkSummary = summary
-        let reason: Reason =
-            observed == nil
-            ? Reason("network", new: summary ?? cidr.map { "\($0)" } ?? "a free range")
-            : NetworkDifference.summary(differences) ?? Reason("network", old: "down", new: "up")
+        let reason: Reason
+        if observed == nil {
+            let summary = try spec.networkSummary()
+            let range = cidr.map { "\($0)" } ?? "a free range"
+            builder.networkSummary = summary
+            reason = Reason("network", new: summary ?? range)
+        } else {
+            reason = NetworkDifference.summary(differences) ?? Reason("network", old: "down", new: "up")
+        }
         let action = Action.cloud(.ensureNetwork(cidr: cidr, podCIDR: spec.network.podCIDR, serviceCIDR: spec.network.serviceCIDR))
         return [builder.add(Address(.network, fleet.name), action, after: after, reason: reason)]
     }

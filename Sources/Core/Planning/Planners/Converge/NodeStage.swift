@@ -25,28 +25,30 @@ struct NodeStage {
         for machine in fleet.all where !fleet.changedInPlace.contains(machine.design.name) {
             let admitted = admit(machine, route: routes[machine.design.name], &prepared)
             // Add-ons don't wait for a machine that may never work again.
-            if let admitted, !machine.isBroken, !fleet.isSilent(machine) { ready.append(admitted) }
+            if let admitted, !machine.isBroken, !fleet.isSilent(machine) {
+                ready.append(admitted)
+            }
         }
+
         var settled = network.prerequisites + etcd.membership + api.ready + api.manifests
-        for machine in fleet.controlPlane { settled += prepared[machine] + [builder.admission(of: machine.design.name)].compactMap(\.self) }
+        for machine in fleet.controlPlane {
+            settled += prepared[machine]
+            if let admitted = builder.admission(of: machine.design.name) {
+                settled.append(admitted)
+            }
+        }
         return NodeSteps(prepared: prepared, apiReady: api.ready, controlPlaneSettled: settled, readyForAddons: ready)
     }
 
     /// Returns nil if nothing changes on this machine, whatever happens to others.
     private func admit(_ machine: MachineSituation, route: String?, _ prepared: inout StepsByMachine) -> String? {
         let design = machine.design
-        let before = prepared[machine] + api.ready + api.manifests + [route].compactMap(\.self)
-        func start(_ services: [NodeService], part: String, after: [String]) {
-            prepared.append(builder.start(services, part: part, on: machine, of: fleet, after: after), to: machine)
+        var before = prepared[machine] + api.ready + api.manifests
+        if let route {
+            before.append(route)
         }
-        if let runtime = api.runtimes[design.name] {
-            // Start kubelet in parallel with the API servers, because some releases spend their first five seconds searching for Docker.
-            // The proxy doesn't wait for kubelet, because after a reboot kubelet waits for the proxy.
-            start([.kubelet], part: "kubelet", after: runtime + [route, etcd.formed].compactMap(\.self))
-            if fleet.spec.network.runsKubeProxy { start([.proxy], part: "proxy", after: before + runtime) }
-        } else {
-            start(fleet.spec.network.nodeServices, part: "node", after: before)
-        }
+        startServices(on: machine, after: before, route: route, &prepared)
+
         let wanted = fleet.input.desiredNode(of: design)
         let handover = planHandover(to: design)
         let difference: Reason? =
@@ -55,19 +57,41 @@ struct NodeStage {
             } else {
                 Reason("node", new: "admitted")
             }
-        guard difference != nil || !prepared[machine].isEmpty || route != nil else { return nil }
+        let hasOtherSteps = !prepared[machine].isEmpty || route != nil
+        guard difference != nil || hasOtherSteps else { return nil }
         return builder.add(
             Address(.node, design.name), .cluster(.admitNode(design: wanted)), after: before + prepared[machine],
             reason: difference ?? Reason("node", new: "verified again"))
+    }
+
+    private func startServices(on machine: MachineSituation, after before: [String], route: String?, _ prepared: inout StepsByMachine) {
+        func start(_ services: [NodeService], part: String, after: [String]) {
+            let started = builder.start(services, part: part, on: machine, of: fleet, after: after)
+            prepared.append(started, to: machine)
+        }
+        if let runtime = api.runtimes[machine.design.name] {
+            // Start kubelet in parallel with the API servers, because some releases spend their first five seconds searching for Docker.
+            // The proxy doesn't wait for kubelet, because after a reboot kubelet waits for the proxy.
+            start([.kubelet], part: "kubelet", after: runtime + [route, etcd.formed].compactMap(\.self))
+            if fleet.spec.network.runsKubeProxy {
+                start([.proxy], part: "proxy", after: before + runtime)
+            }
+        } else {
+            start(fleet.spec.network.nodeServices, part: "node", after: before)
+        }
     }
 
     /// Warns about the volumes that keep waiting for their data.
     /// - Returns: the reason to admit the node again, if it can take over a volume or no longer waits for any.
     private func planHandover(to machine: DesiredMachine) -> Reason? {
         guard let volumes = fleet.input.observation.cluster.waitingVolumes?[machine.name] else { return nil }
-        for volume in volumes where !volume.isReady { builder.warnings.append(fleet.input.state.warning(about: volume, on: machine)) }
+        guard !volumes.isEmpty else { return Reason("volumes", old: "waiting", new: "none") }
+
+        for volume in volumes where !volume.isReady {
+            builder.warnings.append(fleet.input.state.warning(about: volume, on: machine))
+        }
         let ready = volumes.filter(\.isReady).map(\.folder.volume)
-        guard !ready.isEmpty || volumes.isEmpty else { return nil }
-        return Reason("volumes", old: "waiting", new: ready.isEmpty ? "none" : "\(TerminalText.listed(ready, atMost: 3)) taken over")
+        guard !ready.isEmpty else { return nil }
+        return Reason("volumes", old: "waiting", new: "\(TerminalText.listed(ready, atMost: 3)) taken over")
     }
 }

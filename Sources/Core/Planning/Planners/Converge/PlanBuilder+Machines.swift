@@ -14,7 +14,9 @@ extension PlanBuilder {
     {
         // This machine is stopped through the cloud anyway, and all its services are started afterwards.
         guard machine.unreachable == nil || !fleet.changedInPlace.contains(machine.design.name) else { return nil }
-        let missing = machine.needsStart || machine.lacksFacts ? services : services.filter { !machine.isActive($0) }
+
+        let startsAll = machine.needsStart || machine.lacksFacts
+        let missing = startsAll ? services : services.filter { !machine.isActive($0) }
         guard !missing.isEmpty else { return nil }
         return add(
             Address(.service, "\(machine.design.name)/\(part)"), .machine(.startServices(services: missing)), after: after,
@@ -31,9 +33,10 @@ extension PlanBuilder {
     /// - Returns: the step, if there is one.
     func reopenForMove(_ machine: Retirement, of fleet: FleetSituation, after: [String]) -> [String] {
         let name = machine.entry.name
-        guard fleet.input.movesVolumes(of: machine), fleet.input.seen.nodes[name]?.annotations[DesiredNode.cordonAnnotation] != nil else {
-            return []
-        }
+        guard fleet.input.movesVolumes(of: machine) else { return [] }
+        let isCordonedByEarlierRun = fleet.input.seen.nodes[name]?.annotations[DesiredNode.cordonAnnotation] != nil
+        guard isCordonedByEarlierRun else { return [] }
+
         let reason = Reason("spec.unschedulable", old: "set by a run that did not reach its end", new: "reverted until its volumes move")
         return [add(Address(.node, name), .cluster(.uncordonNode), after: after, reason: reason)]
     }
@@ -42,11 +45,10 @@ extension PlanBuilder {
     func stopKubelet(of machine: Retirement, after: [String]) -> String {
         let name = machine.entry.name
         guard !machine.condition.stopsThroughCloud else {
+            let obstacle = machine.isReached ? "not ready" : "nobody can log in to stop it"
             return add(
                 Address(.machine, name), .cloud(.stopMachine), after: after,
-                reason: Reason(
-                    "kubelet", old: machine.isReached ? "not ready" : "nobody can log in to stop it", new: "stopped with its machine")
-            )
+                reason: Reason("kubelet", old: obstacle, new: "stopped with its machine"))
         }
         return add(
             Address(.service, "\(name)/node"), .machine(.stopServices(services: [.kubelet])), after: after,

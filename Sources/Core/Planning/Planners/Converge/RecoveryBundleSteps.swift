@@ -9,13 +9,16 @@ struct RecoveryBundleSteps {
     func plan(network: NetworkSteps, nodes: NodeSteps, updatesOutdated: Bool) {
         for machine in fleet.controlPlane where machine.facts?.recoveryKit != fleet.input.content.recoveryDigest {
             guard updatesOutdated || machine.awaitsFirstBundle else { continue }
-            let host = Address(.host, machine.design.name)
+            let old = machine.existsWithoutFacts ? Reason.unknownValue : machine.facts?.recoveryKit.map(\.abbreviated)
             // Run as soon as the login works and the other content is delivered.
-            let last = [Action.Name.installContent, .connect].map { Step.id(host, $0) }.first { builder.contains($0) }
-            let after = last.map { [$0] } ?? nodes.prepared.steps(of: machine, or: network.prerequisites)
-            let unseen = machine.lacksFacts && machine.entry?.providerID != nil
-            keep(on: machine.design.name, old: unseen ? Reason.unknownValue : machine.facts?.recoveryKit.map(\.abbreviated), after: after)
+            let after = contentOrLoginStep(of: machine).map { [$0] } ?? nodes.prepared.steps(of: machine, or: network.prerequisites)
+            keep(on: machine.design.name, old: old, after: after)
         }
+    }
+
+    private func contentOrLoginStep(of machine: MachineSituation) -> String? {
+        let host = Address(.host, machine.design.name)
+        return [Step.id(host, .installContent), Step.id(host, .connect)].first(where: builder.contains)
     }
 
     func keep(on machine: String, old: String?, after: [String]) {
@@ -27,5 +30,9 @@ struct RecoveryBundleSteps {
 
 extension MachineSituation {
     /// No step waits for a bundle, so a failed run may have put the machine in service without one.
-    fileprivate var awaitsFirstBundle: Bool { needsCreation || entry?.isNew == true || (!lacksFacts && facts?.recoveryKit == nil) }
+    fileprivate var awaitsFirstBundle: Bool {
+        let isNew = needsCreation || entry?.isNew == true
+        let reportsNoBundle = !lacksFacts && facts?.recoveryKit == nil
+        return isNew || reportsNoBundle
+    }
 }

@@ -17,34 +17,63 @@ struct RestoreSteps {
         defer { builder.sort() }
         let network = try NetworkStage(fleet: fleet, builder: builder).plan()
         guard !fleet.bastions.comesFirst else { return }
-        // Include machines that were created but never recorded. Their planned steps adopt them.
-        var members = fleet.input.state.machines.values.filter { $0.role == .controlPlane }.sorted { $0.name < $1.name }
-            .map { MachineSituation($0.design, input: fleet.input) }.filter { $0.record.map { $0.status != .terminated } ?? false }
-        try refuse(silent: members.filter { $0.lacksFacts && !$0.needsStart && !$0.needsCreation })
+
+        var members = existingControlPlane()
+        try refuse(silent: members.filter(isRunningButSilent))
         warnOfMajorityLeftBehind()
-        if members.isEmpty, let new = fleet.controlPlane.first(where: \.needsCreation) { members = [new] }
+        if members.isEmpty, let new = fleet.controlPlane.first(where: \.needsCreation) {
+            members = [new]
+        }
         guard let target = target(among: members, holder: holder) else {
             throw SlipwayError(.bug, doing: "planning the restore", cause: "there is no machine to restore onto")
         }
+
+        let ready = try prepare(members, network: network)
+        let names = members.map(\.design.name)
+        builder.add(
+            Address(.etcd, fleet.name), .etcd(.restoreEtcd(backup: backup, machine: target.design.name, members: names)),
+            after: ready, tokens: [.etcdMembership],
+            reason: Reason("etcd's data", old: "all that was written since is lost", new: backup))
+        if !EtcdBackup.raisesRevisions(fleet.version) {
+            stopWatching()
+        }
+    }
+
+    /// Includes machines that were created but never recorded. Their planned steps adopt them.
+    private func existingControlPlane() -> [MachineSituation] {
+        let entries = fleet.input.state.machines.values.filter { $0.role == .controlPlane }.sorted { $0.name < $1.name }
+        let machines = entries.map { MachineSituation($0.design, input: fleet.input) }
+        return machines.filter { machine in
+            guard let record = machine.record else { return false }
+            return record.status != .terminated
+        }
+    }
+
+    private func isRunningButSilent(_ machine: MachineSituation) -> Bool {
+        machine.lacksFacts && !machine.needsStart && !machine.needsCreation
+    }
+
+    /// Creates or starts the machines, and delivers their content. Returns the steps that the restore waits for.
+    private func prepare(_ members: [MachineSituation], network: NetworkSteps) throws -> [String] {
         let hasLeader = ControlPlaneMembers.known(fleet.input.observation) != nil
         let stage = MachineStage(fleet: fleet, builder: builder, network: network)
         var steps = MachineSteps()
         for machine in members {
             stage.planCreation(of: machine, &steps)
             try stage.planRoute(of: machine, &steps)
-            if hasLeader { try stage.planContent(of: [machine], &steps) } else { try stage.planContentWhileStopped(of: machine, &steps) }
+            if hasLeader {
+                try stage.planContent(of: [machine], &steps)
+            } else {
+                try stage.planContentWhileStopped(of: machine, &steps)
+            }
         }
+
         var ready = network.prerequisites + steps.prepared.steps(of: members)
         // A re-created network has no mark yet. Without it, a rebuilt state would take the restored cluster for a new one.
         if let marked = EtcdStage(fleet: fleet, builder: builder, network: network).planInitialisedMark(after: ready) {
             ready.append(marked)
         }
-        builder.add(
-            Address(.etcd, fleet.name),
-            .etcd(.restoreEtcd(backup: backup, machine: target.design.name, members: members.map(\.design.name))),
-            after: ready,
-            tokens: [.etcdMembership], reason: Reason("etcd's data", old: "all that was written since is lost", new: backup))
-        if !EtcdBackup.raisesRevisions(fleet.version) { stopWatching() }
+        return ready
     }
 
     private func refuse(silent: [MachineSituation]) throws {
@@ -58,12 +87,15 @@ struct RestoreSteps {
                 hint: "fix it, or stop it in its cloud, and run the same command again to start it; if it never answers, delete it there: "
                     + "Slipway will replace it")
         }
+
         let restore: ShellCommand = "restore cluster \(fleet.name)"
+        let addresses = hosts.sorted().map(\.description).joined(separator: " and ")
+        let verb = hosts.count > 1 ? "do" : "does"
+        let pronoun = hosts.count > 1 ? "them" : "it"
         throw SlipwayError(
             .unreachable, at: Address(.machine, first.design.name), doing: "planning the restore",
-            cause: "\(hosts.sorted().map(\.description).joined(separator: " and ")) \(hosts.count > 1 ? "do" : "does") not answer "
-                + "(\(reason)), and may still be serving the old data",
-            hint: "bring \(hosts.count > 1 ? "them" : "it") back, or correct an address that has changed; "
+            cause: "\(addresses) \(verb) not answer (\(reason)), and may still be serving the old data",
+            hint: "bring \(pronoun) back, or correct an address that has changed; "
                 + "\(HostRemoval(fleet.spec).adviceIfGone(hosts)), then run: \(slipway: "\(restore) -f FILE"); "
                 + "without a spec file: \(slipway: "edit cluster \(fleet.name)", isLiteral: true), then: \(slipway: restore)")
     }
@@ -71,10 +103,13 @@ struct RestoreSteps {
     /// Hosts that were given up still have the old members' data, and certificates that clients trust.
     private func warnOfMajorityLeftBehind() {
         let all = fleet.input.state.machines.controlPlane
-        let left = all.filter { fleet.input.hostCondition(of: $0.name)?.responds == false }.compactMap { $0.host?.address }
-        guard !left.isEmpty, EtcdQuorum(voters: all.count).isMet(by: left.count) else { return }
+        let silent = all.filter { fleet.input.hostCondition(of: $0.name)?.responds == false }
+        let leftBehind = silent.compactMap { $0.host?.address }
+        guard !leftBehind.isEmpty, EtcdQuorum(voters: all.count).isMet(by: leftBehind.count) else { return }
+
+        let addresses = leftBehind.sorted().map(\.description).joined(separator: " and ")
         builder.warnings.append(
-            "if \(left.sorted().map(\.description).joined(separator: " and ")) come back, they serve the old data as a second cluster "
+            "if \(addresses) come back, they serve the old data as a second cluster "
                 + "until an update cleans them; afterwards, make clients distrust them: "
                 + "\(slipway: "rotate cluster \(fleet.name) --all")")
     }
@@ -83,8 +118,9 @@ struct RestoreSteps {
     /// can't join a newer one. Among equals, prefers the one that has the snapshot.
     private func target(among members: [MachineSituation], holder: String?) -> MachineSituation? {
         func release(_ machine: MachineSituation) -> KubernetesVersion { machine.design.version ?? fleet.version }
-        let lowest = members.filter { !$0.needsCreation }.map(release).min()
-        let oldest = members.filter { !$0.needsCreation && release($0) == lowest }
+        let existing = members.filter { !$0.needsCreation }
+        let oldestRelease = existing.map(release).min()
+        let oldest = existing.filter { release($0) == oldestRelease }
         let answering = oldest.filter { $0.facts?.binaries != nil }
         let candidates = [answering, oldest].first { !$0.isEmpty } ?? members
         return candidates.first { $0.design.name == holder } ?? candidates.first

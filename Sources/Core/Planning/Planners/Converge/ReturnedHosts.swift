@@ -21,8 +21,11 @@ struct ReturnedHosts {
     /// Returns whether etcd may depend on the machine, whatever the state says. Such a host is never wiped.
     func mayVote(_ machine: String) -> Bool {
         guard input.hostCondition(of: machine) != .wiped else { return false }
-        return ControlPlaneRules.memberNames(input)?.contains(machine)
-            ?? machine.hasPrefix("\(input.state.name)-\(MachineRole.controlPlanePool)-")
+        if let members = ControlPlaneRules.memberNames(input) {
+            return members.contains(machine)
+        }
+        // The members are unknown, so any control plane machine may be one.
+        return machine.hasPrefix("\(input.state.name)-\(MachineRole.controlPlanePool)-")
     }
 
     private var cleanable: [String] { all.keys.filter { !mayVote($0) }.sorted() }
@@ -71,6 +74,7 @@ extension Planner {
                     hint: "repair the control plane first: \(slipway: "validate cluster \(cluster)")")
             }
         }
+
         _ = returned.clean(only: machines)
         returned.deleteNodes(only: machines, after: [])
         return Plan(intent: .update, cluster: input.state.identity, steps: builder.steps, givesHostsBack: true)

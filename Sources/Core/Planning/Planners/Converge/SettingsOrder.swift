@@ -9,43 +9,73 @@ struct SettingsOrder {
     /// Makes workers wait for the control plane, whose nodes change one at a time, and then for one worker of their pool. Call it after all
     /// other steps are planned.
     func apply() {
-        let first = fleet.controlPlane.flatMap(riskySteps)
-        for (_, machines) in Dictionary(grouping: fleet.workers, by: \.design.pool).sorted(by: { $0.key < $1.key }) {
+        let controlPlaneSteps = fleet.controlPlane.flatMap(riskySteps)
+        let pools = Dictionary(grouping: fleet.workers, by: \.design.pool)
+        for (_, machines) in pools.sorted(by: { $0.key < $1.key }) {
             let waiting = workersThatWait(among: machines)
-            for (_, step) in waiting { builder.amend(step) { $0.after += first } }
+            for (_, step) in waiting {
+                builder.amend(step) { $0.after += controlPlaneSteps }
+            }
+
             guard let canary = canary(among: machines, waiting: waiting.map(\.machine)) else { continue }
-            let node = Address(.node, canary.design.name)
-            let validated = builder.add(
-                node, .cluster(.validateNode),
-                after: nodes.apiReady + nodes.prepared[canary] + [Step.id(node, .admitNode)].filter(builder.contains),
-                reason: Reason("node", new: "healthy before others follow"))
+            let validated = validate(canary)
             for (machine, step) in waiting where machine.design.name != canary.design.name {
                 builder.amend(step) { $0.after.append(validated) }
             }
         }
     }
 
+    private func validate(_ canary: MachineSituation) -> String {
+        var before = nodes.apiReady + nodes.prepared[canary]
+        if let admitted = builder.admission(of: canary.design.name) {
+            before.append(admitted)
+        }
+        return builder.add(
+            Address(.node, canary.design.name), .cluster(.validateNode), after: before,
+            reason: Reason("node", new: "healthy before others follow"))
+    }
+
     /// Returns the pool's machines that must not get new settings all at once, with their steps.
     private func workersThatWait(among machines: [MachineSituation]) -> [(machine: MachineSituation, step: String)] {
-        let changing = machines.compactMap { machine in riskySteps(of: machine).first.map { (machine: machine, step: $0) } }
-        // A stopped or unreachable machine doesn't report its settings, so it may have any.
-        let unseen = machines.filter { $0.lacksFacts && !$0.needsCreation && $0.entry?.hasNeverServed == false }.compactMap { machine in
+        let changing = machines.compactMap { machine in
+            riskySteps(of: machine).first.map { (machine: machine, step: $0) }
+        }
+        let unseen = machines.filter(hasUnknownSettings).compactMap { machine in
             contentStep(of: machine).map { (machine: machine, step: $0) }
         }
-        let isPoolStopped: Bool = unseen.count > 1 && machines.allSatisfy(\.lacksFacts) && unseen.contains(where: \.machine.needsStart)
-        let hasSettings: Bool = machines.first.map { !NodeSettings(of: $0.design, in: fleet.spec).isEmpty } ?? false
+
         // A node that is already down can't show whether the settings work, and they may be what repairs it.
         let serving = changing.filter(\.machine.isReady)
-        return serving + (!serving.isEmpty || isPoolStopped && hasSettings ? unseen : [])
+        guard serving.isEmpty else { return serving + unseen }
+
+        let isPoolStopped: Bool = machines.allSatisfy(\.lacksFacts) && unseen.contains(where: \.machine.needsStart)
+        guard isPoolStopped, unseen.count > 1, let first = machines.first else { return [] }
+        let hasSettings = !NodeSettings(of: first.design, in: fleet.spec).isEmpty
+        return hasSettings ? unseen : []
+    }
+
+    /// A stopped or unreachable machine doesn't report its settings, so it may have any.
+    private func hasUnknownSettings(_ machine: MachineSituation) -> Bool {
+        machine.lacksFacts && !machine.needsCreation && machine.entry?.hasNeverServed == false
     }
 
     /// Returns the worker that must be healthy with the new settings before the others get them. Prefers one that has them.
     private func canary(among machines: [MachineSituation], waiting: [MachineSituation]) -> MachineSituation? {
         guard !waiting.isEmpty else { return nil }
-        let isFree = { (machine: MachineSituation) in !builder.contains(Step.id(Address(.node, machine.design.name), .validateNode)) }
-        let done = machines.filter { $0.facts?.specDigest != nil && $0.node?.isAdmitted == true && !hasRiskyChange($0) }
+        let done = machines.filter(isAdmittedWithNewSettings)
+        let reachable = waiting.filter { !$0.lacksFacts || $0.needsStart }
         // If an earlier run's canary didn't become healthy, running the command again must not try the next machine.
-        return (done.filter(\.isReady) + done + waiting.filter { !$0.lacksFacts || $0.needsStart }).first(where: isFree)
+        let candidates = done.filter(\.isReady) + done + reachable
+        return candidates.first { !isValidatedByPlan($0) }
+    }
+
+    private func isAdmittedWithNewSettings(_ machine: MachineSituation) -> Bool {
+        let isSetUp = machine.facts?.specDigest != nil && machine.node?.isAdmitted == true
+        return isSetUp && !hasRiskyChange(machine)
+    }
+
+    private func isValidatedByPlan(_ machine: MachineSituation) -> Bool {
+        builder.contains(Step.id(Address(.node, machine.design.name), .validateNode))
     }
 
     private func hasRiskyChange(_ machine: MachineSituation) -> Bool {
@@ -54,7 +84,8 @@ struct SettingsOrder {
 
     /// Returns the step that gives a machine other versions of its companions, such as containerd, if it keeps its Kubernetes release.
     private func repinning(of machine: MachineSituation) -> String? {
-        guard machine.facts?.binaries == machine.design.version ?? fleet.version else { return nil }
+        let version = machine.design.version ?? fleet.version
+        guard machine.facts?.binaries == version else { return nil }
         let step = Step.id(Address(.host, machine.design.name), .installBinaries)
         return builder.contains(step) ? step : nil
     }
@@ -66,7 +97,8 @@ struct SettingsOrder {
     }
 
     private func contentStep(of machine: MachineSituation) -> String? {
+        guard !fleet.changedInPlace.contains(machine.design.name) else { return nil }
         let step = Step.id(Address(.host, machine.design.name), .installContent)
-        return builder.contains(step) && !fleet.changedInPlace.contains(machine.design.name) ? step : nil
+        return builder.contains(step) ? step : nil
     }
 }

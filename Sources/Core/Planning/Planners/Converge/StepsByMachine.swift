@@ -15,6 +15,8 @@ struct StepsByMachine {
     func steps(of machines: [MachineSituation]) -> [String] { machines.flatMap { self[$0] } }
 
     mutating func append(_ step: String?, to machine: MachineSituation) {
-        if let step { steps[machine.design.name, default: []].append(step) }
+        if let step {
+            steps[machine.design.name, default: []].append(step)
+        }
     }
 }
