@@ -10,14 +10,16 @@ public enum DrainVerdict: Sendable, Equatable {
 
     /// - Parameter isOrphan: Whether the pod's DaemonSet no longer exists.
     public init(_ pod: PodObservation, options: DrainOptions, isOrphan: Bool = false) {
+        let belongsToDaemonSet = pod.controller?.kind == "DaemonSet"
+        let isUnmanaged = pod.controller == nil || (belongsToDaemonSet && isOrphan)
         self =
             if pod.isMirror {
                 .leave
-            } else if pod.controller?.kind == "DaemonSet", !isOrphan {
+            } else if belongsToDaemonSet, !isOrphan {
                 .leave
             } else if pod.isFinished || pod.isEnding {
                 .evict
-            } else if pod.controller == nil || pod.controller?.kind == "DaemonSet", !options.deletesUnmanagedPods {
+            } else if isUnmanaged, !options.deletesUnmanagedPods {
                 .refuse(why: "no controller will re-create it", flag: "--delete-unmanaged-pods")
             } else if pod.usesEmptyDir, !options.deletesEmptyDirData {
                 .refuse(why: "its emptyDir volumes would be lost", flag: "--delete-emptydir-data")

@@ -1,4 +1,6 @@
 /// What a drain does next with a pod that is due to leave its node. This is the only place that decides it.
+///
+/// Every move but `evict` keeps the pod running for now, and the drain decides again when the pod is next due.
 public enum PodMove: Sendable, Equatable {
     case hold(Hold)
     /// A rollout starts the new pod, and then ends this one.
@@ -8,7 +10,7 @@ public enum PodMove: Sendable, Equatable {
     case evict
 
     public enum Hold: Sendable, Equatable {
-        /// The application can't spare the pod.
+        /// The application can't spare the pod, by the rules of its `Availability`.
         case needed
         /// The pod is about to replace its Deployment's only ready one.
         case takingOver
@@ -23,37 +25,37 @@ public enum PodMove: Sendable, Equatable {
     }
 
     public init(_ facts: Facts) {
-        if facts.isNeeded {
+        guard !facts.isNeeded else {
             self = .hold(.needed)
-        } else if facts.health == .down {
-            self = .evict
-        } else if facts.health == .takingOver {
-            self = .hold(.takingOver)
-        } else if facts.health == .undecided {
-            self = .hold(.undecided)
-        } else if let onlyPod = facts.onlyPod {
-            self.init(onlyPod, facts)
-        } else if facts.health == .interrupted {
-            self = .hold(.interrupted)
-        } else {
-            self = .evict
-        }
-    }
-
-    private init(_ pod: OnlyPod, _ facts: Facts) {
-        guard let obstacle = pod.obstacle else {
-            self = .startFirst
             return
         }
+
+        self =
+            switch (facts.health, facts.onlyPod) {
+            case (.down, _): .evict
+            case (.takingOver, _): .hold(.takingOver)
+            case (.undecided, _): .hold(.undecided)
+            case (.ready, let onlyPod?), (.interrupted, let onlyPod?): Self.move(of: onlyPod, facts)
+            case (.interrupted, nil): .hold(.interrupted)
+            case (.ready, nil): .evict
+            }
+    }
+
+    /// Evicting an application's only pod takes it down, so that is the last resort.
+    private static func move(of pod: OnlyPod, _ facts: Facts) -> PodMove {
+        guard let obstacle = pod.obstacle else { return .startFirst }
         if pod.promise.forbidsEviction(because: obstacle) {
-            self = .hold(.promised(obstacle))
-        } else if pod.needsPull {
-            self = .pullFirst
-        } else if facts.areOthersMoving, facts.health == .ready {
-            self = .hold(.goesLast)
-        } else {
-            self = .evict
+            return .hold(.promised(obstacle))
         }
+
+        // The downtime can't be avoided, only shortened and put off.
+        if pod.needsPull {
+            return .pullFirst
+        }
+        if facts.areOthersMoving, facts.health == .ready {
+            return .hold(.goesLast)
+        }
+        return .evict
     }
 }
 
@@ -101,13 +103,16 @@ extension PodMove {
 
     /// What the plan says about an application with a single pod.
     public enum Promise: Sendable, CaseIterable {
-        case startsFirst, downtime
+        /// Its new pod starts before the old one ends, so it stays up.
+        case startsFirst
+        /// Its pod is evicted, so it is down for a while.
+        case downtime
         /// The pod wasn't ready then, or wasn't on a node that is drained.
         case nothing
 
         fileprivate func forbidsEviction(because obstacle: RolloutPolicy.Obstacle) -> Bool {
             switch self {
-            // The annotation is the user's consent.
+            // Opting out with `RolloutPolicy.startFirstAnnotation` is the user's consent.
             case .startsFirst: obstacle != .optedOut
             case .downtime: false
             // The ready pod is the last of a version that works.

@@ -4,6 +4,8 @@ public import ClusterModel
 ///
 /// Slipway begins that rollout with an annotation on the pod template. Raising `replicas` wouldn't do: autoscalers and Git tools reset
 /// it, and a crash would leave it raised.
+///
+/// If there is an `Obstacle`, `PodMove` decides between holding the pod back and evicting it.
 public struct RolloutPolicy: Sendable {
     /// A reason why the new pod can't start first. The raw value completes "because".
     public enum Obstacle: String, Sendable, CaseIterable {
@@ -44,6 +46,9 @@ public struct RolloutPolicy: Sendable {
     public static let startFirstAnnotation = "slipway.dev/start-first"
     public static let revisionAnnotation = "deployment.kubernetes.io/revision"
 
+    /// The reasons of a Deployment's `Progressing` condition while it waits for new pods.
+    private static let awaitingReasons = ["NewReplicaSetCreated", "FoundNewReplicaSet", "ReplicaSetUpdated"]
+
     /// The value of `annotation`.
     public let replacedPod: String?
     /// The controller's reason for not creating a pod, such as a quota.
@@ -59,8 +64,8 @@ public struct RolloutPolicy: Sendable {
     /// Nil for other kinds.
     public let statefulSetRevision: StatefulSetRevision?
     private let isOverdue: Bool
-    private let version: JSONValue?
-    private let ownObstacle: Obstacle?
+    private let resourceVersion: JSONValue?
+    private let controllerObstacle: Obstacle?
 
     /// - Parameter controller: the application's object, if it exists.
     public init(of application: Application, controller: JSONValue?) {
@@ -69,22 +74,26 @@ public struct RolloutPolicy: Sendable {
         let status = controller?["status"]
         let conditions = status?["conditions"]?.elements ?? []
         let progressReason = conditions.first { $0["type"] == "Progressing" }?["reason"]?.text
+
         replacedPod = spec?["template"]?["metadata"]?["annotations"]?[Self.annotation]?.text
         failure = conditions.first { $0["type"] == "ReplicaFailure" }?["message"]?.text
         isObserved = status?["observedGeneration"] == metadata?["generation"]
         isSettled = isObserved && status?["replicas"] == status?["updatedReplicas"]
         isOverdue = progressReason == "ProgressDeadlineExceeded"
+
         statefulSetRevision = StatefulSetRevision(of: controller)
         let revision = status?["updateRevision"] ?? metadata?["annotations"]?[Self.revisionAnnotation]
         updated = (revision?.text ?? "", status?["updatedReplicas"]?.number ?? 0)
-        version = metadata?["resourceVersion"]
+        resourceVersion = metadata?["resourceVersion"]
+
         if application.kind == "Deployment", application.path != nil {
-            let awaitsNewPods = ["NewReplicaSetCreated", "FoundNewReplicaSet", "ReplicaSetUpdated"].contains(progressReason)
-            isRollingOut = spec?["paused"] != true && (!isSettled || awaitsNewPods)
-            ownObstacle = Self.obstacle(metadata: metadata, spec: spec)
+            let isPaused = spec?["paused"] == true
+            let awaitsNewPods = Self.awaitingReasons.contains { $0 == progressReason }
+            isRollingOut = !isPaused && (!isSettled || awaitsNewPods)
+            controllerObstacle = Self.obstacle(metadata: metadata, spec: spec)
         } else {
             isRollingOut = Self.isRollingOut(statefulSet: controller)
-            ownObstacle = .kind
+            controllerObstacle = .kind
         }
     }
 
@@ -93,9 +102,13 @@ public struct RolloutPolicy: Sendable {
         let status = statefulSet?["status"]
         guard let revision = StatefulSetRevision(of: statefulSet), spec?["updateStrategy"]?["type"] != "OnDelete" else { return false }
         guard status?["currentRevision"] != status?["updateRevision"] else { return false }
+        guard revision.partition != 0 else { return true }
+
         // With a partition, the two revisions stay different.
-        let dueMembers = (spec?["replicas"]?.number ?? 1) - revision.partition
-        return revision.partition == 0 || status?["updatedReplicas"]?.number ?? 0 < dueMembers
+        let members = spec?["replicas"]?.number ?? 1
+        let dueMembers = members - revision.partition
+        let updatedMembers = status?["updatedReplicas"]?.number ?? 0
+        return updatedMembers < dueMembers
     }
 
     /// - Parameter pods: the application's pods.
@@ -103,52 +116,101 @@ public struct RolloutPolicy: Sendable {
         guard isRollingOut else { return .none }
         // The errors are those of the previous version, which this one may fix.
         guard isObserved else { return .progressing }
-        if isOverdue || failure != nil { return .stuck }
-        guard let newest = pods.filter({ !$0.isEnding }).max(by: { $0.created < $1.created }) else { return .progressing }
+        if isOverdue || failure != nil {
+            return .stuck
+        }
+
+        let active = pods.filter { !$0.isEnding }
+        guard let newest = active.max(by: { $0.created < $1.created }) else { return .progressing }
         let isFailing = pods.contains { $0.created == newest.created && $0.reportsError }
         return isFailing ? .stuck : .progressing
     }
 
     private static func obstacle(metadata: JSONValue?, spec: JSONValue?) -> Obstacle? {
-        func resolved(_ field: String, roundingUp: Bool) -> Int {
-            let value = spec?["strategy"]?["rollingUpdate"]?[field]
-            // A surge may exceed 100%.
-            let percent = min(value?.text.flatMap { Int($0.dropLast()) } ?? 0, 100)
-            return value?.number ?? CountOrPercent.percent(percent).count(of: 1, roundingUp: roundingUp)
+        if spec?["replicas"] != 1 {
+            return .replicas
         }
+        if metadata?["annotations"]?[startFirstAnnotation] == "false" {
+            return .optedOut
+        }
+        if endsOldPodFirst(strategy: spec?["strategy"]) {
+            return .strategy
+        }
+        if spec?["paused"] == true {
+            return .paused
+        }
+        if metadata?["ownerReferences"]?.elements.isEmpty == false {
+            return .owned
+        }
+
         let pod = spec?["template"]?["spec"]
         let volumes = pod?["volumes"]?.elements ?? []
-        if spec?["replicas"] != 1 { return .replicas }
-        if metadata?["annotations"]?[startFirstAnnotation] == "false" { return .optedOut }
-        if resolved("maxSurge", roundingUp: true) < 1 || resolved("maxUnavailable", roundingUp: false) > 0 { return .strategy }
-        if spec?["paused"] == true { return .paused }
-        if metadata?["ownerReferences"]?.elements.isEmpty == false { return .owned }
-        if volumes.contains(where: { $0["hostPath"] != nil }) { return .hostPath }
-        return pod?["nodeName"] == nil ? nil : .staysOnNode
+        if volumes.contains(where: { $0["hostPath"] != nil }) {
+            return .hostPath
+        }
+        if pod?["nodeName"] != nil {
+            return .staysOnNode
+        }
+        return nil
+    }
+
+    private static func endsOldPodFirst(strategy: JSONValue?) -> Bool {
+        let limits = strategy?["rollingUpdate"]
+        return podCount(limits?["maxSurge"], roundingUp: true) < 1 || podCount(limits?["maxUnavailable"], roundingUp: false) > 0
+    }
+
+    /// Resolves a number or a percentage for a Deployment with one replica.
+    private static func podCount(_ limit: JSONValue?, roundingUp: Bool) -> Int {
+        if let number = limit?.number {
+            return number
+        }
+        let percent = limit?.text.flatMap { Int($0.dropLast()) } ?? 0
+        // A surge may exceed 100%.
+        return CountOrPercent.percent(min(percent, 100)).count(of: 1, roundingUp: roundingUp)
     }
 
     /// Returns why the controller, the pod or a budget rules out a second copy, or nil if none does.
     /// A rollout that is progressing is none, because the drain waits for it.
     /// - Parameter pods: the application's pods.
     public func obstacle(toReplacing pod: PodObservation, among pods: [PodObservation], budgets: [DisruptionBudget]) -> Obstacle? {
-        if let ownObstacle { return ownObstacle }
-        if pod.claims != nil { return .claim }
-        if pod.toleratesCordon { return .staysOnNode }
-        if pod.isPlaceholder { return .placeholder }
+        if let controllerObstacle {
+            return controllerObstacle
+        }
+        if pod.claims != nil {
+            return .claim
+        }
+        if pod.toleratesCordon {
+            return .staysOnNode
+        }
+        if pod.isPlaceholder {
+            return .placeholder
+        }
         // Kubernetes doesn't apply budgets to a rollout.
-        if budgets.contains(where: { $0.forbidsReplacement == true && $0.covers(pod) }) { return .budget }
+        if budgets.contains(where: { $0.forbidsReplacement == true && $0.covers(pod) }) {
+            return .budget
+        }
+
         let isOwnersRollout = !isSettled && replacedPod != pod.uid
-        return isOwnersRollout && progress(among: pods) == .stuck ? .stuck : nil
+        if isOwnersRollout, progress(among: pods) == .stuck {
+            return .stuck
+        }
+        return nil
     }
 
     /// Returns the patch that sets or removes `annotation`. It fails if the Deployment has changed since it was read.
     public func patch(replacing uid: String?) -> JSONValue {
         let annotations = JSONValue.object([Self.annotation: uid.map(JSONValue.string) ?? .null])
-        return ["metadata": ["resourceVersion": version ?? .null], "spec": ["template": ["metadata": ["annotations": annotations]]]]
+        return [
+            "metadata": ["resourceVersion": resourceVersion ?? .null],
+            "spec": ["template": ["metadata": ["annotations": annotations]]],
+        ]
     }
 }
 
 extension PodObservation {
     /// Whether the pod should be starting, and Kubernetes says why it doesn't.
-    fileprivate var reportsError: Bool { !isReady && !isEnding && (waiting != nil || crash != nil || isUnschedulable) }
+    fileprivate var reportsError: Bool {
+        guard isActiveButUnready else { return false }
+        return waiting != nil || crash != nil || isUnschedulable
+    }
 }
