@@ -29,6 +29,8 @@ struct Destinations {
 
     static let architectureLabel = "kubernetes.io/arch"
     static let hostnameLabel = "kubernetes.io/hostname"
+    /// Kubelet's default for `maxPods`.
+    private static let defaultPodLimit = 110
 
     var nodes: [Node] = []
     private let zones: [String: String]
@@ -43,34 +45,45 @@ struct Destinations {
         let deleted = plan.targets(of: .deleteNode).subtracting(designs.keys)
         let stopped = Set(seen.cloud.machines.filter { $0.status != .running }.map(\.name))
         zones = observed.compactMapValues { $0.labels[DesiredNodes.zoneLabel] }
-        volumes = VolumeGroups((seen.cluster.workload?.boundVolumes ?? []).applying(plan.volumeMoves ?? []))
+        let boundVolumes = seen.cluster.workload?.boundVolumes ?? []
+        volumes = VolumeGroups(boundVolumes.applying(plan.volumeMoves ?? []))
+
         for node in seen.cluster.nodes where !deleted.contains(node.name) {
-            let design = designs[node.name]
-            let staleTaints = design?.staleTaints(on: node) ?? []
-            // Kubernetes derives its own taints from the node's condition.
-            let taints = node.taints.filter {
-                !$0.key.hasPrefix("node.kubernetes.io/") && $0 != DesiredNode.startupTaint && !staleTaints.contains($0)
-            }
-            let isCordonedByHand = node.unschedulable && node.annotations[DesiredNode.cordonAnnotation] == nil
-            var model = node
-            model.labels = design.map { NodeChange(of: node, to: $0).labels } ?? node.labels
-            model.taints = taints + (design?.taints ?? [])
-            nodes.append(
-                Node(
-                    model: model, place: node.name,
-                    isOpen: !isCordonedByHand && (design != nil || node.isServing && !stopped.contains(node.name))))
+            nodes.append(Self.keptNode(node, design: designs[node.name], isStopped: stopped.contains(node.name)))
         }
+
         let replaced = Dictionary(plan.newMachines.map { ($0.name, $0.replaces) }, uniquingKeysWith: { first, _ in first })
         let predecessors = Dictionary(plan.lateSuccessors.map { ($0.value, $0.key) }, uniquingKeysWith: { first, _ in first })
-        let common = (seen.cluster.nodes.first?.labels ?? [:]).filter { ["kubernetes.io/os", Self.architectureLabel].contains($0.key) }
+        let sampleLabels = seen.cluster.nodes.first?.labels ?? [:]
+        let commonLabels = sampleLabels.filter { ["kubernetes.io/os", Self.architectureLabel].contains($0.key) }
         for (name, design) in designs.sorted(by: { $0.key < $1.key }) where observed[name] == nil {
             // Kubelet and controllers add labels that the plan doesn't know, most likely those of the node that is replaced.
-            var labels = (replaced[name] ?? nil).flatMap { observed[$0]?.labels } ?? common
+            let replacedName: String? = replaced[name] ?? nil
+            var labels = replacedName.flatMap { observed[$0]?.labels } ?? commonLabels
             labels[Self.hostnameLabel] = name
-            let model = NodeObservation(name: name, labels: labels.merging(design.labels) { $1 }, taints: design.taints)
+            labels.merge(design.labels) { _, designed in designed }
+
+            let model = NodeObservation(name: name, labels: labels, taints: design.taints)
             nodes.append(Node(model: model, place: predecessors[name] ?? name, isOpen: true, isNew: true))
         }
         reaches = reaches(among: nodes)
+    }
+
+    /// - Parameter design: nil unless the plan admits the node again.
+    private static func keptNode(_ node: NodeObservation, design: DesiredNode?, isStopped: Bool) -> Node {
+        let staleTaints = design?.staleTaints(on: node) ?? []
+        let lastingTaints = node.taints.filter { taint in
+            // Kubernetes derives its own taints from the node's condition.
+            let isTemporary = taint.key.hasPrefix("node.kubernetes.io/") || taint == DesiredNode.startupTaint
+            return !isTemporary && !staleTaints.contains(taint)
+        }
+        var model = node
+        model.labels = design.map { NodeChange(of: node, to: $0).labels } ?? node.labels
+        model.taints = lastingTaints + (design?.taints ?? [])
+
+        let isCordonedByHand = node.unschedulable && node.annotations[DesiredNode.cordonAnnotation] == nil
+        let willServe = design != nil || (node.isServing && !isStopped)
+        return Node(model: model, place: node.name, isOpen: willServe && !isCordonedByHand)
     }
 
     /// Gives the new and resized nodes their resources and architecture. A running node of the same pool and type is the best model.
@@ -81,16 +94,20 @@ struct Destinations {
         for (index, node) in nodes.enumerated() {
             guard let machine = changed[node.model.name] ?? input.state.machines[node.model.name]?.design else { continue }
             nodes[index].machine = machine
+
+            let isNewOrResized = node.isNew || changed[machine.name] != nil
             // Each host has a size of its own.
-            guard node.isNew || changed[machine.name] != nil, machine.host == nil else { continue }
+            guard isNewOrResized, machine.host == nil else { continue }
+
             let sample = samples[machine.pool]?[machine.instanceType]
             let hardware = input.hardware[machine.instanceType]
             let settings = KubeletAdmission(of: machine, in: input.spec)
             let nominal = hardware?.type.allocatable(machine.role, sharesHost: input.spec.cloud.provider.traits.sharesHost)
+
             var model = node.model
             model.capacity = sample?.capacity ?? hardware?.type.resources
             model.allocatable = settings.room(on: model) ?? sample?.allocatable ?? nominal
-            model.podLimit = settings.podLimit(of: model)?.count ?? 110
+            model.podLimit = settings.podLimit(of: model)?.count ?? Self.defaultPodLimit
             if let architecture = sample?.labels[Self.architectureLabel] ?? hardware?.architecture.rawValue {
                 model.labels[Self.architectureLabel] = architecture
                 model.labels["beta.\(Self.architectureLabel)"] = architecture
@@ -102,32 +119,56 @@ struct Destinations {
     /// Returns the nodes that the pod's selectors, tolerations and volumes allow, whether or not they have room.
     mutating func choice(for pod: PodObservation) -> Choice {
         let key = Key(placement: pod.placement, volumes: volumes.groups(of: pod))
-        if let known = cache[key] { return known }
-        var open: [String] = []
-        var isAvoidable = false
-        for number in key.volumes.first.map({ reaches[$0].sorted() }) ?? Array(nodes.indices) where open.count < 2 {
-            let node = nodes[number]
-            guard key.volumes.allSatisfy({ reaches[$0].contains(number) }),
-                key.placement.allows(labels: node.model.labels, taints: node.model.taints)
-            else { continue }
-            if node.isOpen { open.append(node.place) } else { isAvoidable = true }
+        if let known = cache[key] {
+            return known
         }
-        let choice: Choice = open.count > 1 ? .several : open.first.map { .only($0, isAvoidable: isAvoidable) } ?? .none
+
+        let choice = findChoice(for: key)
         cache[key] = choice
         return choice
+    }
+
+    private func findChoice(for key: Key) -> Choice {
+        let candidates = key.volumes.first.map { reaches[$0].sorted() } ?? Array(nodes.indices)
+        var onlyPlace: String?
+        var isAvoidable = false
+        for number in candidates {
+            let node = nodes[number]
+            guard key.volumes.allSatisfy({ reaches[$0].contains(number) }) else { continue }
+            guard key.placement.allows(labels: node.model.labels, taints: node.model.taints) else { continue }
+
+            if !node.isOpen {
+                isAvoidable = true
+            } else if onlyPlace == nil {
+                onlyPlace = node.place
+            } else {
+                return .several
+            }
+        }
+        guard let onlyPlace else { return .none }
+        return .only(onlyPlace, isAvoidable: isAvoidable)
     }
 
     /// Returns the positions of the nodes that can mount each group of volumes. A new node can mount the disks of its zone, and the
     /// volumes that are moved to it.
     func reaches(among nodes: [Node]) -> [Set<Int>] {
-        let existing = Dictionary(grouping: nodes.indices.filter { !nodes[$0].isNew }) { nodes[$0].place }
-        let new = Dictionary(grouping: nodes.indices.filter { nodes[$0].isNew }) { nodes[$0].model.labels[DesiredNodes.zoneLabel] }
-        let newByName = Dictionary(grouping: nodes.indices.filter { nodes[$0].isNew }) { nodes[$0].model.name }
+        let existing = nodes.indices.filter { !nodes[$0].isNew }
+        let new = nodes.indices.filter { nodes[$0].isNew }
+        let existingByPlace = Dictionary(grouping: existing) { nodes[$0].place }
+        let newByZone = Dictionary(grouping: new) { nodes[$0].model.labels[DesiredNodes.zoneLabel] }
+        let newByName = Dictionary(grouping: new) { nodes[$0].model.name }
+
         return volumes.all.indices.map { group in
             let names = volumes.nodes(of: group)
-            let arriving: [Int] =
-                volumes.isOfMachine(group) ? names.flatMap { newByName[$0] ?? [] } : Set(names.map { zones[$0] }).flatMap { new[$0] ?? [] }
-            return Set(names.flatMap { existing[$0] ?? [] }).union(arriving)
+            let staying = names.flatMap { existingByPlace[$0] ?? [] }
+            let arriving: [Int]
+            if volumes.isOfMachine(group) {
+                arriving = names.flatMap { newByName[$0] ?? [] }
+            } else {
+                let volumeZones = Set(names.map { zones[$0] })
+                arriving = volumeZones.flatMap { newByZone[$0] ?? [] }
+            }
+            return Set(staying).union(arriving)
         }
     }
 }
@@ -136,16 +177,18 @@ extension Plan {
     /// The desired node of each machine that the plan admits.
     var admissions: [String: DesiredNode] {
         steps.reduce(into: [:]) { designs, step in
-            if case .cluster(.admitNode(let design)) = step.action { designs[step.address.name] = design }
+            if case .cluster(.admitNode(let design)) = step.action {
+                designs[step.address.name] = design
+            }
         }
     }
 
     /// The replacements that are created only after their machine is deleted, by the name of that machine.
     public var lateSuccessors: [String: String] {
         steps.reduce(into: [:]) { successors, step in
-            guard case .cloud(.createMachine(let design)) = step.action, let old = design.replaces,
-                step.after.contains(Step.id(Address(.machine, old), .deleteMachine))
-            else { return }
+            guard case .cloud(.createMachine(let design)) = step.action, let old = design.replaces else { return }
+            let deletion = Step.id(Address(.machine, old), .deleteMachine)
+            guard step.after.contains(deletion) else { return }
             successors[old] = design.name
         }
     }

@@ -17,7 +17,12 @@ struct DrainRehearsal {
 
     /// Pools change at the same time, so one may be ahead of another by any amount.
     private struct PoolOrder {
-        static let all = [false, true].flatMap { last in [false, true].map { PoolOrder(startsWithLastPool: last, surgesTogether: $0) } }
+        static let all = [
+            PoolOrder(startsWithLastPool: false, surgesTogether: false),
+            PoolOrder(startsWithLastPool: false, surgesTogether: true),
+            PoolOrder(startsWithLastPool: true, surgesTogether: false),
+            PoolOrder(startsWithLastPool: true, surgesTogether: true),
+        ]
 
         var startsWithLastPool = false
         /// Whether each pool's first new machine is in service before any drain.
@@ -44,9 +49,12 @@ struct DrainRehearsal {
     /// Returns what goes wrong in any of several rehearsals.
     static func findings(in layout: RollLayout, input: ForecastInput) -> Findings {
         var rehearsal = DrainRehearsal(layout, input: input)
-        let hasPools = Set(layout.turns.map { layout.nodes[$0.drained].machine?.pool }).count > 1
-        for order in hasPools ? PoolOrder.all : [PoolOrder()] {
-            for luck in Rescheduler.Luck.all { rehearsal.play(luck, order) }
+        let drainedPools = Set(layout.turns.map { layout.nodes[$0.drained].machine?.pool })
+        let orders = drainedPools.count > 1 ? PoolOrder.all : [PoolOrder()]
+        for order in orders {
+            for luck in Rescheduler.Luck.all {
+                rehearsal.play(luck, order)
+            }
         }
         return rehearsal.findings
     }
@@ -57,59 +65,118 @@ struct DrainRehearsal {
         scheduler = Rescheduler(
             PodIndex(layout.pods), places: layout.places, nodes: layout.nodes.map(\.model), isOpen: layout.nodes.map(\.isOpen),
             reaches: layout.reaches)
-        let ready = Dictionary(zip(applications, layout.isProtected).map { ($0, $1 ? 1 : 0) }, uniquingKeysWith: +)
+
+        var protectedCounts: [Application: Int] = [:]
+        for case (let application?, true) in zip(applications, layout.isProtected) {
+            protectedCounts[application, default: 0] += 1
+        }
         allowances = input.availabilities.mapValues { needs in
-            let count = ready[needs.application] ?? 0
+            let count = protectedCounts[needs.application] ?? 0
+            let spare = count - needs.minimum(usual: count)
+            let allowed = min(spare, needs.allowedDisruptions ?? .max)
             // An application that can't spare any has a warning of its own.
-            return max(1, min(count - needs.minimum(usual: count), needs.allowedDisruptions ?? .max))
+            return max(1, allowed)
         }
     }
 
     private mutating func play(_ luck: Rescheduler.Luck, _ order: PoolOrder) {
-        scenario = Rescheduler.Scenario()
-        waiting = [:]
+        reset(for: luck)
+
+        let replacing = layout.turns.filter { !$0.isSurplus }
+        let byPool = Dictionary(grouping: replacing) { layout.nodes[$0.drained].machine?.pool ?? "" }
+        let pools = byPool.sorted { order.startsWithLastPool ? $0.key > $1.key : $0.key < $1.key }
+        if order.surgesTogether {
+            let firstSurges = byPool.values.compactMap(\.first?.surge)
+            for surge in firstSurges.sorted() {
+                open(surge)
+            }
+        }
+
+        // Surplus machines leave last.
+        let turns = pools.flatMap(\.value) + layout.turns.filter(\.isSurplus)
+        for turn in turns where failures < Self.failureLimit {
+            play(turn)
+        }
+    }
+
+    /// Sets up the cluster as it is just before the first turn.
+    private mutating func reset(for luck: Rescheduler.Luck) {
         self.luck = luck
+        scenario = Rescheduler.Scenario()
         scenario.packs = luck.packs
-        queued = Array(layout.pods.indices.filter { layout.places[$0] == nil }.prefix(Self.failureLimit))
-        let later = Set(layout.turns.flatMap { [$0.surge, $0.successor] }.compactMap(\.self))
-        for node in later { scheduler.set(node, .absent, in: &scenario) }
+        waiting = [:]
+        let unscheduled = layout.pods.indices.filter { layout.places[$0] == nil }
+        queued = Array(unscheduled.prefix(Self.failureLimit))
+
+        let openedLater = Set(layout.turns.flatMap { [$0.surge, $0.successor] }.compactMap(\.self))
+        for node in openedLater {
+            scheduler.set(node, .absent, in: &scenario)
+        }
         // Every node that is deleted has a taint that the scheduler prefers to avoid.
-        for turn in layout.turns where (turn.surge ?? turn.successor).map({ layout.nodes[$0].isNew }) != false {
+        for turn in layout.turns where deletesNode(turn) {
             scheduler.set(turn.drained, .avoided, in: &scenario)
         }
-        for node in layout.remaining where layout.nodes[node].isNew && !later.contains(node) { open(node) }
-        // Surplus machines leave last.
-        let isSurplus = { (turn: RollLayout.Turn) in turn.surge == nil && turn.successor == nil }
-        let pools = Dictionary(grouping: layout.turns.filter { !isSurplus($0) }) { layout.nodes[$0.drained].machine?.pool ?? "" }
-        let ordered = pools.sorted { order.startsWithLastPool ? $0.key > $1.key : $0.key < $1.key }.flatMap(\.value)
-        if order.surgesTogether {
-            for surge in pools.values.compactMap(\.first?.surge).sorted() { open(surge) }
+        for node in layout.remaining where layout.nodes[node].isNew && !openedLater.contains(node) {
+            open(node)
         }
-        for turn in ordered + layout.turns.filter(isSurplus) where failures < Self.failureLimit { play(turn) }
+    }
+
+    /// Returns false if the drained node is changed in place.
+    private func deletesNode(_ turn: RollLayout.Turn) -> Bool {
+        guard let replacement = turn.surge ?? turn.successor else { return true }
+        return layout.nodes[replacement].isNew
     }
 
     private mutating func play(_ turn: RollLayout.Turn) {
-        if let surge = turn.surge { open(surge) }
+        if let surge = turn.surge {
+            open(surge)
+        }
         scheduler.set(turn.drained, .closed, in: &scenario)
-        var left = scheduler.residents(of: turn.drained, in: scenario).filter { layout.pods[$0].isMovable }
-        var late = left.filter { pod in
+
+        let movable = scheduler.residents(of: turn.drained, in: scenario).filter { layout.pods[$0].isMovable }
+        // These pods find no node while their old copies run.
+        var late = movable.filter { pod in
             layout.pods[pod].constrainsItself && scheduler.place(layout.request(pod), isTrial: true, in: &scenario) != nil
         }
+        let held = evict(movable, from: turn.drained)
+        late += waiting.keys
+        for pod in held {
+            guard let application = applications[pod] else { continue }
+            findings.held[application] = pod
+        }
+
+        for pod in scheduler.residents(of: turn.drained, in: scenario) {
+            scheduler.remove(pod, from: turn.drained, in: &scenario)
+        }
+        scheduler.set(turn.drained, .absent, in: &scenario)
+        if let successor = turn.successor {
+            open(successor)
+        }
+        schedule(held + waiting.keys)
+
+        let placedLate = late.filter { waiting[$0] == nil }
+        findings.withoutSecondPod.formUnion(placedLate.compactMap { applications[$0] })
+        giveUpOnWaitingPods()
+    }
+
+    /// Evicts pods for as long as their applications can spare them. Returns the pods that are held back.
+    private mutating func evict(_ pods: [Int], from node: Int) -> [Int] {
+        var left = pods
         while case let due = evictable(among: left), !due.isEmpty {
             left.removeAll(where: due.contains)
-            for pod in due { scheduler.remove(pod, from: turn.drained, in: &scenario) }
+            for pod in due {
+                scheduler.remove(pod, from: node, in: &scenario)
+            }
             schedule(due + waiting.keys)
         }
-        late += waiting.keys
-        for pod in left { if let application = applications[pod] { findings.held[application] = pod } }
-        for pod in scheduler.residents(of: turn.drained, in: scenario) { scheduler.remove(pod, from: turn.drained, in: &scenario) }
-        scheduler.set(turn.drained, .absent, in: &scenario)
-        if let successor = turn.successor { open(successor) }
-        schedule(left + waiting.keys)
+        return left
+    }
+
+    private mutating func giveUpOnWaitingPods() {
         for (pod, obstacle) in waiting.sorted(by: { $0.key < $1.key }) {
-            if let application = applications[pod] { findings.pending[application] = findings.pending[application] ?? (pod, obstacle) }
+            guard let application = applications[pod], findings.pending[application] == nil else { continue }
+            findings.pending[application] = (pod, obstacle)
         }
-        findings.withoutSecondPod.formUnion(late.filter { waiting[$0] == nil }.compactMap { applications[$0] })
         failures += waiting.count
         waiting = [:]
     }
@@ -119,7 +186,8 @@ struct DrainRehearsal {
         return pods.filter { pod in
             guard layout.isProtected[pod], let application = applications[pod] else { return true }
             missing[application, default: 0] += 1
-            return missing[application, default: 0] <= allowances[application] ?? 1
+            let allowance = allowances[application] ?? 1
+            return missing[application, default: 0] <= allowance
         }
     }
 
@@ -130,23 +198,30 @@ struct DrainRehearsal {
     }
 
     private mutating func schedule(_ pods: [Int]) {
-        let keyed = pods.map { (key: scheduler.order($0, luck: luck), pod: $0) }
+        let queue = pods.map { (position: scheduler.queuePosition(of: $0, luck: luck), pod: $0) }
         var displaced: [Int] = []
-        for (_, pod) in keyed.sorted(by: { $0.key < $1.key }) {
+        for (_, pod) in queue.sorted(by: { $0.position < $1.position }) {
             waiting[pod] = nil
             guard let obstacle = scheduler.place(layout.request(pod), in: &scenario) else { continue }
-            if let result = scheduler.preempt(for: layout.request(pod), in: &scenario) {
-                displaced += result.victims.filter { layout.pods[$0].isMovable }
-                for other in result.alternatives.joined() where layout.pods[other].isServing {
-                    if let application = applications[other] { findings.preempted[application] = (other, pod) }
-                }
+            if let preemption = scheduler.preempt(for: layout.request(pod), in: &scenario) {
+                displaced += preemption.victims.filter { layout.pods[$0].isMovable }
+                recordPossibleVictims(of: preemption)
             } else if layout.isProtected[pod] {
                 waiting[pod] = obstacle
             } else if queued.count < Self.failureLimit {
                 queued.append(pod)
             }
         }
-        if !displaced.isEmpty { schedule(displaced) }
+        if !displaced.isEmpty {
+            schedule(displaced)
+        }
+    }
+
+    private mutating func recordPossibleVictims(of preemption: Rescheduler.Preemption) {
+        for victim in preemption.alternatives.joined() where layout.pods[victim].isServing {
+            guard let application = applications[victim] else { continue }
+            findings.preempted[application] = (pod: victim, by: preemption.pod)
+        }
     }
 }
 
@@ -154,6 +229,7 @@ extension PodObservation {
     /// Whether the pod limits the nodes on which another like it can run.
     fileprivate var constrainsItself: Bool {
         guard let rules = traits?.rules else { return false }
-        return (rules.affinity + rules.antiAffinity + rules.spread.map(\.term)).contains { $0.selector.matches(labels) }
+        let terms = rules.affinity + rules.antiAffinity + rules.spread.map(\.term)
+        return terms.contains { $0.selector.matches(labels) }
     }
 }

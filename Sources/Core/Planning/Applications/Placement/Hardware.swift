@@ -17,7 +17,8 @@ extension Cloud {
         guard !types.isEmpty else { return [:] }
         var found: [String: Hardware] = [:]
         for offer in try await instanceTypes() where types.contains(offer.type.name) {
-            found[offer.type.name] = Hardware(type: offer.type, architecture: try await architecture(of: offer.type.name))
+            let architecture = try await architecture(of: offer.type.name)
+            found[offer.type.name] = Hardware(type: offer.type, architecture: architecture)
         }
         return found
     }

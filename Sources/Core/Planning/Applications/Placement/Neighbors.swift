@@ -43,6 +43,11 @@ struct Neighbors {
         var ofNode: [Int?] = []
         /// The number of nodes in each domain.
         var sizes: [Int] = []
+
+        /// A closed node still forms a domain, unless the constraint honors its taint.
+        func excludes(_ status: Rescheduler.NodeStatus) -> Bool {
+            status == .absent || (status == .closed && honorsTaints)
+        }
     }
 
     private struct Key: Hashable {
@@ -75,56 +80,75 @@ struct Neighbors {
     init(_ index: PodIndex, places: [Int?], nodes: [NodeObservation]) {
         rules = Array(repeating: [], count: places.count)
         memberships = Array(repeating: [], count: places.count)
+
         var known: [Key: Int] = [:]
         for (pod, observed) in index.pods.enumerated() {
             for (key, rule) in Self.rules(of: observed) {
                 let group = known[key] ?? groups.count
                 if group == groups.count {
                     known[key] = group
-                    let domains = scopes[key.scope] ?? Self.domains(key.scope, number: scopes.count, among: nodes)
-                    scopes[key.scope] = domains
-                    groups.append(Group(domains: domains, isSpread: key.isSpread, isByZone: key.term.topologyKey == DesiredNodes.zoneLabel))
-                    for member in index.matching(key.term.selector, in: key.term.namespaces) {
-                        memberships[member].append(group)
-                        guard let node = places[member], let domain = domains.ofNode[node], !(key.isSpread && index.pods[member].isEnding)
-                        else { continue }
-                        groups[group].members[domain, default: 0] += 1
-                    }
+                    addGroup(for: key, index: index, places: places, nodes: nodes)
                 }
+
                 rules[pod].append((group, rule))
-                if case .apart = rule, let node = places[pod], let domain = groups[group].domains.ofNode[node] {
-                    groups[group].repelling[domain, default: 0] += 1
+                if case .apart = rule, let node = places[pod], let cell = cell(group, node) {
+                    groups[group].repelling[cell.domain, default: 0] += 1
                 }
             }
         }
     }
 
+    private mutating func addGroup(for key: Key, index: PodIndex, places: [Int?], nodes: [NodeObservation]) {
+        let domains = scopes[key.scope] ?? Self.domains(key.scope, number: scopes.count, among: nodes)
+        scopes[key.scope] = domains
+
+        var group = Group(domains: domains, isSpread: key.isSpread, isByZone: key.term.topologyKey == DesiredNodes.zoneLabel)
+        for member in index.matching(key.term.selector, in: key.term.namespaces) {
+            memberships[member].append(groups.count)
+            guard let node = places[member], let domain = domains.ofNode[node] else { continue }
+            if key.isSpread, index.pods[member].isEnding {
+                continue
+            }
+            group.members[domain, default: 0] += 1
+        }
+        groups.append(group)
+    }
+
     func evict(_ pod: Int, from node: Int, in changes: inout Changes) {
         for group in memberships[pod] where groups[group].isSpread {
-            if let cell = cell(group, node) { changes.members[group, default: [:]][cell.domain, default: 0] -= 1 }
+            if let cell = cell(group, node) {
+                changes.members[group, default: [:]][cell.domain, default: 0] -= 1
+            }
         }
     }
 
     /// - Parameter count: 1 for a pod that arrives, and -1 for one that has terminated.
     func add(_ count: Int, of pod: Int, on node: Int, in changes: inout Changes) {
         for group in memberships[pod] {
-            if let cell = cell(group, node) { changes.members[group, default: [:]][cell.domain, default: 0] += count }
+            if let cell = cell(group, node) {
+                changes.members[group, default: [:]][cell.domain, default: 0] += count
+            }
         }
         for (group, rule) in rules[pod] {
-            if case .apart = rule, let cell = cell(group, node) { changes.repelling[cell, default: 0] += count }
+            if case .apart = rule, let cell = cell(group, node) {
+                changes.repelling[cell, default: 0] += count
+            }
         }
     }
 
-    /// A closed node still forms a domain, unless the constraint honors its taint.
     func change(_ node: Int, from old: Rescheduler.NodeStatus, to new: Rescheduler.NodeStatus, in changes: inout Changes) {
         for domains in scopes.values {
             guard let domain = domains.ofNode[node] else { continue }
-            func missing(_ status: Rescheduler.NodeStatus) -> Int { status == .absent || status == .closed && domains.honorsTaints ? 1 : 0 }
-            let before = changes.missing[domains.scope]?[domain] ?? 0
-            let after = before + missing(new) - missing(old)
+            let wasMissing = domains.excludes(old) ? 1 : 0
+            let isMissing = domains.excludes(new) ? 1 : 0
+            let missingBefore = changes.missing[domains.scope]?[domain] ?? 0
+            let missingAfter = missingBefore + isMissing - wasMissing
+            changes.missing[domains.scope, default: [:]][domain] = missingAfter
+
             let size = domains.sizes[domain]
-            changes.missing[domains.scope, default: [:]][domain] = after
-            changes.vanished[domains.scope, default: 0] += (after == size ? 1 : 0) - (before == size ? 1 : 0)
+            let hadVanished = missingBefore == size ? 1 : 0
+            let hasVanished = missingAfter == size ? 1 : 0
+            changes.vanished[domains.scope, default: 0] += hasVanished - hadVanished
         }
     }
 
@@ -136,66 +160,91 @@ struct Neighbors {
             case .apart: return Check(group: group, allowed: 0...0, obstacle: .antiAffinity)
             case .together:
                 // The first pod of a group that attracts itself may go anywhere.
-                let least = isMember && occupied(group, after: changes).isEmpty ? 0 : 1
+                let isFirst = isMember && occupied(group, after: changes).isEmpty
+                let least = isFirst ? 0 : 1
                 return Check(group: group, allowed: least...Int.max, obstacle: .affinity)
             case .spread(let spread):
-                let most = fewest(in: group, spread, after: changes) + spread.maxSkew - (isMember ? 1 : 0)
+                let ownShare = isMember ? 1 : 0
+                let most = fewest(in: group, spread, after: changes) + spread.maxSkew - ownShare
                 return Check(group: group, allowed: 0...max(0, most), obstacle: .spread)
             }
         }
     }
 
-    /// Returns why the pod can't run on the node, and whether that holds for the node's whole zone.
-    func obstacle(
-        for pod: Int, on node: Int, checks: [Check], after changes: Changes
-    ) -> (kind: Rescheduler.Obstacle, coversZone: Bool)? {
+    /// Returns why the pod can't run on the node, or nil if its neighbors allow that.
+    func conflict(of pod: Int, on node: Int, checks: [Check], after changes: Changes) -> Rescheduler.Conflict? {
         for check in checks {
             guard let cell = cell(check.group, node) else {
-                if check.obstacle == .antiAffinity { continue }
-                return (check.obstacle, false)
+                // A node outside all domains has no neighbors to avoid, but satisfies no other rule.
+                if check.obstacle == .antiAffinity {
+                    continue
+                }
+                return Rescheduler.Conflict(kind: check.obstacle, coversZone: false)
             }
-            if !check.allowed.contains(count(cell, after: changes)) { return (check.obstacle, groups[check.group].isByZone) }
+            if !check.allowed.contains(count(cell, after: changes)) {
+                return Rescheduler.Conflict(kind: check.obstacle, coversZone: groups[check.group].isByZone)
+            }
         }
+
+        // The anti-affinity of other pods applies too.
         for group in memberships[pod] {
-            guard let cell = cell(group, node), groups[group].repelling[cell.domain, default: 0] + changes.repelling[cell, default: 0] > 0
-            else {
-                continue
+            guard let cell = cell(group, node) else { continue }
+            let repelling = groups[group].repelling[cell.domain, default: 0] + changes.repelling[cell, default: 0]
+            if repelling > 0 {
+                return Rescheduler.Conflict(kind: .antiAffinity, coversZone: groups[group].isByZone)
             }
-            return (.antiAffinity, groups[group].isByZone)
         }
         return nil
     }
 
-    private func cell(_ group: Int, _ node: Int) -> Cell? { groups[group].domains.ofNode[node].map { Cell(group: group, domain: $0) } }
+    private func cell(_ group: Int, _ node: Int) -> Cell? {
+        guard let domain = groups[group].domains.ofNode[node] else { return nil }
+        return Cell(group: group, domain: domain)
+    }
 
     private func count(_ cell: Cell, after changes: Changes) -> Int {
-        (groups[cell.group].members[cell.domain] ?? 0) + (changes.members[cell.group]?[cell.domain] ?? 0)
+        let observed = groups[cell.group].members[cell.domain] ?? 0
+        let change = changes.members[cell.group]?[cell.domain] ?? 0
+        return observed + change
     }
 
     /// Returns the number of the group's pods in each domain that has any.
     private func occupied(_ group: Int, after changes: Changes) -> [Int: Int] {
-        groups[group].members.merging(changes.members[group] ?? [:], uniquingKeysWith: +).filter { $0.value > 0 }
+        let counts = groups[group].members.merging(changes.members[group] ?? [:], uniquingKeysWith: +)
+        return counts.filter { $0.value > 0 }
     }
 
     /// Returns the count of the emptiest domain.
     private func fewest(in group: Int, _ spread: SchedulingRules.Spread, after changes: Changes) -> Int {
         let domains = groups[group].domains
         let existing = domains.sizes.count - changes.vanished[domains.scope, default: 0]
-        let counts = occupied(group, after: changes).filter { changes.missing[domains.scope]?[$0.key] != domains.sizes[$0.key] }
-        return existing < spread.minDomains || counts.count < existing ? 0 : counts.values.min() ?? 0
+        guard existing >= spread.minDomains else { return 0 }
+
+        let counts = occupied(group, after: changes).filter { domain, _ in
+            let hasVanished = changes.missing[domains.scope]?[domain] == domains.sizes[domain]
+            return !hasVanished
+        }
+        let hasEmptyDomain = counts.count < existing
+        guard !hasEmptyDomain else { return 0 }
+        return counts.values.min() ?? 0
     }
 
     private static func rules(of pod: PodObservation) -> [(Key, Rule)] {
         guard let given = pod.traits?.rules else { return [] }
         func key(_ term: SchedulingRules.Term) -> Key { Key(term: term, scope: Scope(topologyKey: term.topologyKey), isSpread: false) }
+
         var all: [(Key, Rule)] = given.affinity.map { (key($0), Rule.together) }
-        for term in given.antiAffinity { all.append((key(term), .apart)) }
+        for term in given.antiAffinity {
+            all.append((key(term), .apart))
+        }
         for spread in given.spread {
             var scope = Scope(topologyKey: spread.term.topologyKey, honorsTaints: spread.honorsTaints)
             if spread.honorsAffinity {
                 scope.placement = PodPlacement(nodeSelector: pod.placement.nodeSelector, affinity: pod.placement.affinity)
             }
-            if spread.honorsTaints { scope.placement.tolerations = pod.placement.tolerations }
+            if spread.honorsTaints {
+                scope.placement.tolerations = pod.placement.tolerations
+            }
             all.append((Key(term: spread.term, scope: scope, isSpread: true), .spread(spread)))
         }
         return all
@@ -205,14 +254,16 @@ struct Neighbors {
         var domains = Domains(scope: number, honorsTaints: scope.honorsTaints)
         var numbers: [String: Int] = [:]
         for node in nodes {
-            guard let value = node.labels[scope.topologyKey],
-                scope.placement.allows(labels: node.labels, taints: scope.honorsTaints ? node.taints : [])
-            else {
+            let taints = scope.honorsTaints ? node.taints : []
+            guard let value = node.labels[scope.topologyKey], scope.placement.allows(labels: node.labels, taints: taints) else {
                 domains.ofNode.append(nil)
                 continue
             }
+
             let domain = numbers[value] ?? domains.sizes.count
-            if domain == domains.sizes.count { domains.sizes.append(0) }
+            if domain == domains.sizes.count {
+                domains.sizes.append(0)
+            }
             numbers[value] = domain
             domains.sizes[domain] += 1
             domains.ofNode.append(domain)

@@ -28,10 +28,36 @@ struct Rescheduler {
 
     /// The choices that are chance in a real cluster.
     struct Luck {
-        static let all = [false, true].flatMap { packs in [false, true].map { Luck(placesLargeFirst: $0, packs: packs) } }
+        static let all = [
+            Luck(placesLargeFirst: false, packs: false),
+            Luck(placesLargeFirst: true, packs: false),
+            Luck(placesLargeFirst: false, packs: true),
+            Luck(placesLargeFirst: true, packs: true),
+        ]
 
         var placesLargeFirst: Bool
         var packs: Bool
+    }
+
+    /// The reason that one node refuses a pod.
+    struct Conflict {
+        var kind: Obstacle
+        /// Whether all other nodes of the zone refuse it too.
+        var coversZone: Bool
+    }
+
+    /// A pod's place in the scheduler's queue. The fields are compared in this order, and the lowest goes first.
+    struct QueuePosition: Comparable {
+        /// 1 for a pod that follows others, and 0 otherwise.
+        var follows: Int
+        var rank: Int
+        var memory: Int
+        var cpu: Int
+        var pod: Int
+
+        static func < (left: Self, right: Self) -> Bool {
+            (left.follows, left.rank, left.memory, left.cpu, left.pod) < (right.follows, right.rank, right.memory, right.cpu, right.pod)
+        }
     }
 
     struct Preemption {
@@ -90,6 +116,27 @@ struct Rescheduler {
         var controller: String?
     }
 
+    /// The search for one pod's node.
+    private struct Search {
+        let pod: Int
+        let requests: ComputeResources
+        let checks: [Neighbors.Check]
+        /// Whether any of the scenario's newest nodes is a candidate.
+        let includesNewest: Bool
+        var bestNode: Int?
+        var bestScore = -Double.infinity
+        /// The most specific obstacle so far.
+        var obstacle = Obstacle.room
+    }
+
+    /// A node on which a pod fits after a preemption.
+    private struct PreemptionOption {
+        var node: Int
+        var victims: [Int]
+        /// All pods of a lower priority, or none if the pod fits without victims.
+        var possibleVictims: [Int]
+    }
+
     struct Scenario {
         /// Whether pods take the fullest node instead of the emptiest, as the scheduler's other scores can make them do.
         var packs = false
@@ -110,6 +157,11 @@ struct Rescheduler {
     private static let sampleSize = 4
     /// The nodes among which the scheduler chooses its victims, in a cluster of up to 1,000 nodes.
     private static let preemptionSampleSize = 100
+    /// The nodes to try in each zone once a suitable one is known. Half of a large roll's nodes are absent at any time, and passing them
+    /// all for each pod would be quadratic.
+    private static let searchLimit = 4 * sampleSize
+    /// The score that an avoided node loses. Its taint outweighs any difference in room.
+    private static let avoidancePenalty = 10.0
 
     let lowestPriority: Int
 
@@ -126,7 +178,10 @@ struct Rescheduler {
     /// - Parameter isOpen: whether each node takes new pods.
     init(_ index: PodIndex, places: [Int?], nodes: [NodeObservation], isOpen: [Bool], reaches: [Set<Int>]) {
         var loads = Array(repeating: Load(), count: nodes.count)
-        for case (let pod, let node?) in places.enumerated() { loads[node].add(index.pods[pod], number: pod) }
+        for case (let pod, let node?) in places.enumerated() {
+            loads[node].add(index.pods[pod], number: pod)
+        }
+
         self.pods = index.pods
         self.lowestPriority = index.pods.map(\.priority).min() ?? 0
         self.places = places
@@ -146,23 +201,37 @@ struct Rescheduler {
     {
         var scenario = Scenario()
         scenario.packs = luck?.packs == true
-        for node in lost { set(node, .closed, in: &scenario) }
-        for pod in evicted { if let node = places[pod] { neighbors.evict(pod, from: node, in: &scenario.changes) } }
+        for node in lost {
+            set(node, .closed, in: &scenario)
+        }
+        for pod in evicted {
+            guard let node = places[pod] else { continue }
+            neighbors.evict(pod, from: node, in: &scenario.changes)
+        }
+
+        let positioned = requests.map { (position: queuePosition(of: $0.pod, luck: luck), request: $0) }
+        var queue = ArraySlice(positioned.sorted { $0.position < $1.position }.map(\.request))
         var outcome = Outcome()
         var refused: [Siblings: Obstacle] = [:]
-        var queue = requests.map { (key: order($0.pod, luck: luck), request: $0) }.sorted { $0.key < $1.key }.map(\.request)[...]
         while let next = queue.popFirst() {
             let pod = pods[next.pod]
-            let all = candidates(for: pod, volumes: next.volumes).all
-            let shape = Shape(candidates: all.id, requests: pod.requests)
+            let allowed = candidates(for: pod, volumes: next.volumes).all
+            let shape = Shape(candidates: allowed.id, requests: pod.requests)
             let siblings = Siblings(shape: shape, namespace: pod.namespace, controller: pod.controller?.name)
-            guard var obstacle = refused[siblings] ?? place(next, in: &scenario) else { continue }
-            if refused[siblings] == nil, let preemption = preempt(for: next, sampling: Self.preemptionSampleSize, in: &scenario) {
+            if let known = refused[siblings] {
+                outcome.obstacles[next.pod] = known
+                continue
+            }
+
+            guard let found = place(next, in: &scenario) else { continue }
+            if let preemption = preempt(for: next, sampling: Self.preemptionSampleSize, in: &scenario) {
                 outcome.preemptions.append(preemption)
                 queue += preemption.victims.compactMap(request)
                 continue
             }
-            if refused[siblings] == nil, all.zones.joined().allSatisfy({ lost.contains($0) }) { obstacle = .selection }
+
+            let areAllLost = allowed.zones.joined().allSatisfy { lost.contains($0) }
+            let obstacle = areAllLost ? .selection : found
             refused[siblings] = obstacle
             outcome.obstacles[next.pod] = obstacle
         }
@@ -170,30 +239,36 @@ struct Rescheduler {
     }
 
     /// Evicted pods reach the scheduler one by one, so with bad luck a high priority doesn't put them first.
-    func order(_ pod: Int, luck: Luck?) -> (follows: Int, rank: Int, memory: Int, cpu: Int, pod: Int) {
-        var key = order(pod)
-        guard let luck else { return key }
+    func queuePosition(of pod: Int, luck: Luck?) -> QueuePosition {
+        var position = queuePosition(of: pod)
+        guard let luck else { return position }
         if luck.placesLargeFirst {
-            key.memory = -key.memory
-            key.cpu = -key.cpu
+            position.memory = -position.memory
+            position.cpu = -position.cpu
         } else {
-            key.rank = -key.rank
+            position.rank = -position.rank
         }
-        return key
+        return position
     }
 
     /// Pods that follow others come last. The real order within a priority is chance, and small pods first is the unlucky one.
-    private func order(_ pod: Int) -> (follows: Int, rank: Int, memory: Int, cpu: Int, pod: Int) {
-        let rules = pods[pod].traits?.rules
+    private func queuePosition(of pod: Int) -> QueuePosition {
+        let followsOthers = pods[pod].traits?.rules?.affinity.isEmpty == false
         let requests = pods[pod].requests
-        return (rules?.affinity.isEmpty == false ? 1 : 0, -pods[pod].priority, requests.memory, requests.milliCPUs, pod)
+        return QueuePosition(
+            follows: followsOthers ? 1 : 0, rank: -pods[pod].priority, memory: requests.memory, cpu: requests.milliCPUs, pod: pod)
     }
 
     private mutating func candidates(for pod: PodObservation, volumes: [Int]) -> (all: Candidates, withRoom: [[Int]]) {
         let selection = Selection(placement: pod.placement, volumes: volumes)
         var all = selections[selection] ?? Candidates(id: selections.count, zones: zones(allowedBy: selection))
-        if let known = all.withRoom[pod.requests] { return (all, known) }
-        let withRoom = all.zones.map { zone in zone.filter { room(for: pod.requests, on: $0, besides: loads[$0]) != nil } }
+        if let known = all.withRoom[pod.requests] {
+            return (all, known)
+        }
+
+        let withRoom = all.zones.map { zone in
+            zone.filter { fits(pod.requests, on: $0, besides: loads[$0]) }
+        }
         all.withRoom[pod.requests] = withRoom
         selections[selection] = all
         return (all, withRoom)
@@ -207,8 +282,9 @@ struct Rescheduler {
     }
 
     private func allows(_ selection: Selection, on node: Int) -> Bool {
-        isOpen[node] && selection.volumes.allSatisfy { reaches[$0].contains(node) }
-            && selection.placement.allows(labels: nodes[node].labels, taints: nodes[node].taints)
+        guard isOpen[node] else { return false }
+        let mountsVolumes = selection.volumes.allSatisfy { reaches[$0].contains(node) }
+        return mountsVolumes && selection.placement.allows(labels: nodes[node].labels, taints: nodes[node].taints)
     }
 
     // MARK: Changing a scenario
@@ -243,39 +319,64 @@ struct Rescheduler {
         let selection = Selection(placement: pods[pod].placement, volumes: request.volumes)
         let newest = scenario.newest.filter { allows(selection, on: $0) }.map { [$0] }
         let checks = neighbors.checks(for: pod, after: scenario.changes)
-        var best: (node: Int, score: Double)?
-        var obstacle = Obstacle.room
+        var search = Search(pod: pod, requests: shape.requests, checks: checks, includesNewest: !newest.isEmpty)
         scenario.turn += Self.sampleSize
-        for (number, zone) in zip((-newest.count)..., newest + (onlyOnNewest ? [] : withRoom))
-        where scenario.fullZones[shape]?.contains(number) != true {
-            var suitable = 0
-            var isFull = true
-            for offset in zone.indices {
-                // Half of a large roll's nodes are absent at any time, and passing them all for each pod would be quadratic.
-                if best != nil, !newest.isEmpty, offset == 4 * Self.sampleSize {
-                    isFull = false
+
+        // Each of the newest nodes counts as a zone with a negative number, so that the real zones keep theirs.
+        let zones = onlyOnNewest ? newest : newest + withRoom
+        for (number, zone) in zip((-newest.count)..., zones) {
+            guard scenario.fullZones[shape]?.contains(number) != true else { continue }
+            let mayHaveRoom = sample(zone, for: &search, in: scenario)
+            if !mayHaveRoom {
+                scenario.fullZones[shape, default: []].insert(number)
+            }
+        }
+
+        guard let node = search.bestNode else { return search.obstacle }
+        if !isTrial {
+            add(pod, to: node, in: &scenario)
+        }
+        return nil
+    }
+
+    /// Compares a few of the zone's suitable nodes with the best so far. Returns false if no node of the zone has room.
+    private func sample(_ zone: [Int], for search: inout Search, in scenario: Scenario) -> Bool {
+        var suitable = 0
+        var hasRoom = false
+        for offset in zone.indices {
+            if offset == Self.searchLimit, search.includesNewest, search.bestNode != nil {
+                return true
+            }
+
+            let node = zone[(scenario.turn + offset) % zone.count]
+            guard scenario.takesPods(node) else { continue }
+            guard let left = room(for: search.requests, on: node, besides: scenario.loads[node] ?? loads[node]) else { continue }
+            hasRoom = true
+
+            if let found = conflict(of: search.pod, on: node, checks: search.checks, in: scenario) {
+                if found.kind.rawValue > search.obstacle.rawValue {
+                    search.obstacle = found.kind
+                }
+                if found.coversZone {
                     break
                 }
-                let node = zone[(scenario.turn + offset) % zone.count]
-                guard scenario.takesPods(node), let left = room(for: shape.requests, on: node, besides: scenario.loads[node] ?? loads[node])
-                else { continue }
-                isFull = false
-                if let found = conflict(of: pod, on: node, checks: checks, in: scenario) {
-                    if found.kind.rawValue > obstacle.rawValue { obstacle = found.kind }
-                    if found.coversZone { break }
-                    continue
-                }
-                // The taint outweighs any difference in room.
-                let score: Double = (scenario.packs ? -left : left) - (scenario.statuses[node] == .avoided ? 10 : 0)
-                if score > best?.score ?? -Double.infinity { best = (node, score) }
-                suitable += 1
-                if suitable == Self.sampleSize { break }
+                continue
             }
-            if isFull { scenario.fullZones[shape, default: []].insert(number) }
+
+            var score = scenario.packs ? -left : left
+            if scenario.statuses[node] == .avoided {
+                score -= Self.avoidancePenalty
+            }
+            if score > search.bestScore {
+                search.bestNode = node
+                search.bestScore = score
+            }
+            suitable += 1
+            if suitable == Self.sampleSize {
+                break
+            }
         }
-        guard let node = best?.node else { return obstacle }
-        if !isTrial { add(pod, to: node, in: &scenario) }
-        return nil
+        return hasRoom
     }
 
     /// Places the pod where it fits without pods of a lower priority. Returns nil if there is no such node.
@@ -283,44 +384,75 @@ struct Rescheduler {
         guard mayPreempt(request.pod) else { return nil }
         let pod = pods[request.pod]
         let checks = neighbors.checks(for: request.pod, after: scenario.changes)
-        var options: [(node: Int, victims: [Int], lower: [Int])] = []
-        for node in candidates(for: pod, volumes: request.volumes).all.zones.joined() where scenario.takesPods(node) {
+        let allowed = candidates(for: pod, volumes: request.volumes).all
+        var options: [PreemptionOption] = []
+        for node in allowed.zones.joined() where scenario.takesPods(node) {
             guard options.count < limit else { break }
             guard conflict(of: request.pod, on: node, checks: checks, in: scenario) == nil else { continue }
-            var load = scenario.loads[node] ?? loads[node]
-            let lower = load.pods.filter { pods[$0].priority < pod.priority }.sorted { order($0) > order($1) }
-            var victims: [Int] = []
-            for other in lower where room(for: pod.requests, on: node, besides: load) == nil {
-                load.remove(pods[other], number: other)
-                victims.append(other)
+            if let option = preemptionOption(for: pod, on: node, in: scenario) {
+                options.append(option)
             }
-            if room(for: pod.requests, on: node, besides: load) != nil { options.append((node, victims, victims.isEmpty ? [] : lower)) }
         }
+
         guard let chosen = options.min(by: { $0.victims.count < $1.victims.count }) else { return nil }
-        for victim in chosen.victims { remove(victim, from: chosen.node, in: &scenario) }
+        for victim in chosen.victims {
+            remove(victim, from: chosen.node, in: &scenario)
+        }
         add(request.pod, to: chosen.node, in: &scenario)
-        let alternatives = options.map { option in option.lower.filter { pods[$0].requests != .zero || option.victims.contains($0) } }
+
+        let alternatives = options.map { option in
+            option.possibleVictims.filter { pods[$0].requests != .zero || option.victims.contains($0) }
+        }
         return Preemption(pod: request.pod, victims: chosen.victims, alternatives: alternatives)
     }
 
-    func mayPreempt(_ pod: Int) -> Bool { pods[pod].priority > lowestPriority && pods[pod].traits?.rules?.neverPreempts != true }
+    /// Takes pods of a lower priority off the node until the pod fits. Returns nil if it never does.
+    private func preemptionOption(for pod: PodObservation, on node: Int, in scenario: Scenario) -> PreemptionOption? {
+        var load = scenario.loads[node] ?? loads[node]
+        var lower = load.pods.filter { pods[$0].priority < pod.priority }
+        lower.sort { queuePosition(of: $0) > queuePosition(of: $1) }
 
-    private func conflict(of pod: Int, on node: Int, checks: [Neighbors.Check], in scenario: Scenario) -> (
-        kind: Obstacle, coversZone: Bool
-    )? {
-        if let found = neighbors.obstacle(for: pod, on: node, checks: checks, after: scenario.changes) { return found }
-        return (scenario.loads[node] ?? loads[node]).ports.isDisjoint(with: pods[pod].traits?.rules?.hostPorts ?? [])
-            ? nil : (.hostPort, false)
+        var victims: [Int] = []
+        for other in lower where !fits(pod.requests, on: node, besides: load) {
+            load.remove(pods[other], number: other)
+            victims.append(other)
+        }
+        guard fits(pod.requests, on: node, besides: load) else { return nil }
+        return PreemptionOption(node: node, victims: victims, possibleVictims: victims.isEmpty ? [] : lower)
+    }
+
+    func mayPreempt(_ pod: Int) -> Bool {
+        pods[pod].priority > lowestPriority && pods[pod].traits?.rules?.neverPreempts != true
+    }
+
+    private func conflict(of pod: Int, on node: Int, checks: [Neighbors.Check], in scenario: Scenario) -> Conflict? {
+        if let found = neighbors.conflict(of: pod, on: node, checks: checks, after: scenario.changes) {
+            return found
+        }
+
+        let takenPorts = (scenario.loads[node] ?? loads[node]).ports
+        let wantedPorts = pods[pod].traits?.rules?.hostPorts ?? []
+        return takenPorts.isDisjoint(with: wantedPorts) ? nil : Conflict(kind: .hostPort, coversZone: false)
+    }
+
+    private func fits(_ requests: ComputeResources, on node: Int, besides load: Load) -> Bool {
+        room(for: requests, on: node, besides: load) != nil
     }
 
     /// Returns a score that grows with the room that the node has left after adding a pod, or nil if the pod doesn't fit.
     private func room(for requests: ComputeResources, on node: Int, besides load: Load) -> Double? {
-        guard load.pods.count < nodes[node].podLimit ?? Int.max else { return nil }
-        guard let all = nodes[node].allocatable else { return 0 }
-        let left = all - load.requests - requests
+        let podLimit = nodes[node].podLimit ?? Int.max
+        guard load.pods.count < podLimit else { return nil }
+        guard let allocatable = nodes[node].allocatable else { return 0 }
+
+        let left = allocatable - load.requests - requests
         // The scheduler doesn't check a resource that the pod doesn't request.
-        guard requests.milliCPUs == 0 || left.milliCPUs >= 0, requests.memory == 0 || left.memory >= 0 else { return nil }
-        return Double(left.milliCPUs) / Double(max(1, all.milliCPUs)) + Double(left.memory) / Double(max(1, all.memory))
+        guard requests.milliCPUs == 0 || left.milliCPUs >= 0 else { return nil }
+        guard requests.memory == 0 || left.memory >= 0 else { return nil }
+
+        let cpuShare = Double(left.milliCPUs) / Double(max(1, allocatable.milliCPUs))
+        let memoryShare = Double(left.memory) / Double(max(1, allocatable.memory))
+        return cpuShare + memoryShare
     }
 }
 

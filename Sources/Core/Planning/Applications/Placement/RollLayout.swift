@@ -9,6 +9,9 @@ struct RollLayout {
         var surge: Int?
         /// The node that takes the place of the drained one afterwards.
         var successor: Int?
+
+        /// Whether no node takes the place of the drained one.
+        var isSurplus: Bool { surge == nil && successor == nil }
     }
 
     /// The nodes that remain, followed by those that are drained.
@@ -30,19 +33,17 @@ struct RollLayout {
         nodes = destinations.nodes
         remaining = nodes.indices
         addTurns(input)
+
         // A drained node comes after its changed self, and has the pods.
-        let numbers = Dictionary(nodes.enumerated().map { ($1.model.name, $0) }, uniquingKeysWith: { $1 })
-        let down = input.seen.machines(of: input.state) { !$0.isInService }
-        // Placeholders give way to every other pod.
-        for pod in input.pods where !pod.isPlaceholder {
-            let place = numbers[pod.node ?? ""]
-            guard place != nil || pod.isMovable else { continue }
-            let isWatched = pod.application.map { !$0.isDaemonSet && !ignored.contains($0) } == true && !input.isExempt(pod)
-            add(pod, on: place, isProtected: isWatched && pod.isServing && place != nil && !down.contains(pod.node ?? ""))
-        }
-        let observed = pods.count
-        addDaemons(of: input.pods, to: remaining.filter { nodes[$0].isNew || numbers[nodes[$0].model.name] != $0 })
-        arrivingDaemons = observed..<pods.count
+        let named = nodes.enumerated().map { number, node in (node.model.name, number) }
+        let numbers = Dictionary(named, uniquingKeysWith: { _, last in last })
+        addObservedPods(input, nodeNumbers: numbers, ignoring: ignored)
+
+        let observedCount = pods.count
+        let newOrChanged = remaining.filter { nodes[$0].isNew || numbers[nodes[$0].model.name] != $0 }
+        addDaemons(of: input.pods, to: newOrChanged)
+        arrivingDaemons = observedCount..<pods.count
+
         reaches = destinations.reaches(among: nodes)
         volumes = pods.map(destinations.volumes.groups)
     }
@@ -53,8 +54,8 @@ struct RollLayout {
     func destinations(of pod: Int) -> [Int] {
         let placement = pods[pod].placement
         return remaining.filter { node in
-            volumes[pod].allSatisfy { reaches[$0].contains(node) }
-                && placement.allows(labels: nodes[node].model.labels, taints: nodes[node].model.taints)
+            let mountsVolumes = volumes[pod].allSatisfy { reaches[$0].contains(node) }
+            return mountsVolumes && placement.allows(labels: nodes[node].model.labels, taints: nodes[node].model.taints)
         }
     }
 
@@ -66,26 +67,53 @@ struct RollLayout {
 
     private mutating func addTurns(_ input: ForecastInput) {
         let observed = input.seen.cluster.nodes.keyed(by: \.name)
-        let byPlace = Dictionary(nodes.enumerated().map { ($1.place, $0) }, uniquingKeysWith: { first, _ in first })
+        let placed = nodes.enumerated().map { number, node in (node.place, number) }
+        let byPlace = Dictionary(placed, uniquingKeysWith: { first, _ in first })
         let replacements = Dictionary(input.plan.newMachines.map { ($0.replaces, $0.name) }, uniquingKeysWith: { first, _ in first })
+
         for step in input.plan.steps where step.action.name == .drainNode {
             guard let node = observed[step.machineName] else { continue }
-            turns.append(Turn(drained: nodes.count, surge: replacements[node.name].flatMap { byPlace[$0] }, successor: byPlace[node.name]))
-            nodes.append(
-                Destinations.Node(model: node, place: node.name, isOpen: node.takesPods, machine: input.state.machines[node.name]?.design))
+            let surge = replacements[node.name].flatMap { byPlace[$0] }
+            turns.append(Turn(drained: nodes.count, surge: surge, successor: byPlace[node.name]))
+
+            let machine = input.state.machines[node.name]?.design
+            nodes.append(Destinations.Node(model: node, place: node.name, isOpen: node.takesPods, machine: machine))
+        }
+    }
+
+    private mutating func addObservedPods(_ input: ForecastInput, nodeNumbers: [String: Int], ignoring ignored: Set<Application>) {
+        let down = input.seen.machines(of: input.state) { !$0.isInService }
+        func isWatched(_ pod: PodObservation) -> Bool {
+            guard let application = pod.application, !application.isDaemonSet else { return false }
+            return !ignored.contains(application) && !input.isExempt(pod)
+        }
+
+        // Placeholders give way to every other pod.
+        for pod in input.pods where !pod.isPlaceholder {
+            if let node = nodeNumbers[pod.node ?? ""] {
+                let isAvailable = pod.isServing && !down.contains(pod.node ?? "")
+                add(pod, on: node, isProtected: isAvailable && isWatched(pod))
+            } else if pod.isMovable {
+                add(pod, on: nil, isProtected: false)
+            }
         }
     }
 
     private mutating func addDaemons(of observed: [PodObservation], to newNodes: [Int]) {
-        for (_, all) in observed.filter({ !$0.isMovable }).byApplication.sorted(by: { $0.key < $1.key }) {
-            guard var daemon = all.first(where: \.isServing) ?? all.first, !daemon.isPlaceholder else { continue }
+        let daemonSets = observed.filter { !$0.isMovable }.byApplication
+        for (_, members) in daemonSets.sorted(by: { $0.key < $1.key }) {
+            guard var daemon = members.first(where: \.isServing) ?? members.first, !daemon.isPlaceholder else { continue }
+
             // The controller replaces a pod's node affinity with its node's name, so only the pools that have its pods show the original.
-            let hosts = Set(all.compactMap(\.node))
+            let hosts = Set(members.compactMap(\.node))
             let pools = Set(nodes.filter { hosts.contains($0.model.name) }.map(\.machine?.pool))
             daemon.traits?.placement.affinity = []
+
             for number in newNodes where pools.contains(nodes[number].machine?.pool) {
                 let node = nodes[number].model
-                if daemon.placement.allows(labels: node.labels, taints: node.taints) { add(daemon, on: number, isProtected: false) }
+                if daemon.placement.allows(labels: node.labels, taints: node.taints) {
+                    add(daemon, on: number, isProtected: false)
+                }
             }
         }
     }
