@@ -1,7 +1,6 @@
-import Bootstrap
 import ClusterModel
 
-/// The effects of a loss on pods, applications, volumes and budgets.
+/// The effects of a loss on pods, volumes and budgets.
 extension LossAnalysis {
     /// The volumes that only some nodes can mount.
     struct Volumes {
@@ -14,9 +13,14 @@ extension LossAnalysis {
         init(_ volumes: [BoundVolume], nodes: [String: Int], isUp: [Bool]) {
             let groups = VolumeGroups(volumes)
             self.groups = groups
-            reaches = groups.all.indices.map { group in Set(groups.nodes(of: group).compactMap { nodes[$0] }.filter { isUp[$0] }) }
+            reaches = groups.all.indices.map { group in
+                let numbers = groups.nodes(of: group).compactMap { nodes[$0] }
+                return Set(numbers.filter { isUp[$0] })
+            }
             for (group, up) in reaches.enumerated() {
-                if let first = up.min() { byFirstNode[first, default: []].append(group) }
+                if let first = up.min() {
+                    byFirstNode[first, default: []].append(group)
+                }
             }
         }
     }
@@ -49,9 +53,46 @@ extension LossAnalysis {
         var doubts: [Int: [String]] = [:]
     }
 
+    /// A pod of a lost node.
+    private struct LostPod {
+        var number: Int
+        var node: Int
+        /// The seconds until its node has the taint that evicts pods, or nil if it never gets it.
+        var taintDelay: Int?
+        /// The seconds for which the pod tolerates that taint, or nil if there is no limit.
+        var toleration: Int?
+        var volumeGroups: [Int]
+        /// Whether no remaining node can mount one of its volumes.
+        var isStranded: Bool
+
+        var isEvicted: Bool { taintDelay != nil && toleration != nil }
+        var secondsToEviction: Int { (taintDelay ?? 0) + (toleration ?? 0) }
+    }
+
+    /// What becomes of a lost pod, unless the scheduler finds no node for it.
+    private struct Prospect {
+        var outcome: LossForecast.Pod.Outcome
+        var cause: Cause?
+        var reachesScheduler = false
+        /// The ignored rules that apply to the pod.
+        var doubts: [String] = []
+    }
+
+    /// The defaults of Kubernetes' node controller.
+    private enum NodeController {
+        /// The seconds until it gives up on a silent node: its longest default grace period.
+        static let detectionTime = 50
+        /// The seconds between tainting two nodes of a zone.
+        static let taintInterval = 10
+        static let slowTaintInterval = 100
+        /// The number and the percentage of a zone's nodes that must be down for it to suspect the network.
+        static let suspectCount = 3
+        static let suspectPercent = 55
+        /// The most nodes that a zone can have and count as small.
+        static let smallZoneSize = 50
+    }
+
     private static let unreachable = Taint(key: "node.kubernetes.io/unreachable", effect: .noExecute)
-    /// The seconds until Kubernetes gives up on a silent node: its longest default grace period.
-    private static let detectionTime = 50
     /// The controllers that create a replacement while the old pod is still terminating.
     private static let replacingKinds: Set = ["ReplicaSet", "ReplicationController", "Job"]
 
@@ -61,55 +102,82 @@ extension LossAnalysis {
         var stranded: [Int: Bool] = [:]
         var result = Evictions()
         for node in loss.nodes.sorted() {
-            let delay = delays[zone(of: node)]
+            let taintDelay = delays[zone(of: node)]
             for number in podsByNode[node] {
-                let pod = pods[number]
-                let toleration = pod.placement.evictionDelay(by: Self.unreachable)
-                let reaches = volumes.groups.groups(of: pod)
-                for reach in reaches where stranded[reach] == nil { stranded[reach] = volumes.reaches[reach].isSubset(of: loss.nodes) }
-                let isStranded = reaches.contains { stranded[$0] == true }
-                if delay != nil, toleration != nil { result.pods.append(number) }
-                var fate = Fate(pod: number, outcome: .waits, seconds: (delay ?? 0) + (toleration ?? 0))
-                let kind = pod.controller?.kind
-                if pod.isMirror || kind == "DaemonSet" {
-                    fate.outcome = .endsWithNode
-                } else if kind == nil {
-                    fate.outcome = .lost
-                    fate.cause = .noController
-                } else if !hasAPI {
-                    fate.cause = .noAPI
-                } else if delay == nil || toleration == nil {
-                    fate.cause = delay == nil ? .evictionsPaused : .toleration
-                } else if let job = pod.job, let cause = jobCauses[job] {
-                    fate.outcome = cause == .backoffLimit ? .lost : .waits
-                    fate.cause = cause
-                } else if !Self.replacingKinds.contains(kind ?? "") {
-                    fate.cause = isStranded ? .strandedVolume : kind == "StatefulSet" ? .identity : .operatorOwned
-                    if kind != "StatefulSet" { result.doubts[number] = ["how an operator replaces its pods"] }
-                } else if let application = pod.application, templateNodes[application] == nodes[node].name {
-                    fate.outcome = .pending
-                    fate.cause = .namedNode
-                } else if isStranded {
-                    fate.outcome = .pending
-                    fate.cause = .strandedVolume
-                } else {
-                    // A volume that is tied to a zone is a disk, and stays attached for as long as the old pod is terminating.
-                    fate.outcome = reaches.isEmpty ? .moves : .pending
-                    fate.cause = reaches.isEmpty ? nil : .attachedVolume
-                    result.requests.append(Rescheduler.Request(pod: number, volumes: reaches))
-                    var doubts = pod.traits?.rules?.ignored ?? []
-                    if let job = pod.job, jobs[job]?.perIndex != nil {
-                        doubts.append("earlier failures that count toward a Job's backoffLimitPerIndex")
-                    }
-                    if reaches.count < pod.claims?.count ?? 0 {
-                        doubts.append("whether a volume without node affinity, such as a hostPath, can follow its pod")
-                    }
-                    if !doubts.isEmpty { result.doubts[number] = doubts }
+                let groups = volumes.groups.groups(of: pods[number])
+                for group in groups where stranded[group] == nil {
+                    stranded[group] = volumes.reaches[group].isSubset(of: loss.nodes)
                 }
-                result.fates.append(fate)
+                let lost = LostPod(
+                    number: number, node: node, taintDelay: taintDelay,
+                    toleration: pods[number].placement.evictionDelay(by: Self.unreachable), volumeGroups: groups,
+                    isStranded: groups.contains { stranded[$0] == true })
+
+                let prospect = prospect(of: lost, hasAPI: hasAPI, jobCauses: jobCauses)
+                result.fates.append(Fate(pod: number, outcome: prospect.outcome, cause: prospect.cause, seconds: lost.secondsToEviction))
+                if lost.isEvicted {
+                    result.pods.append(number)
+                }
+                if prospect.reachesScheduler {
+                    result.requests.append(Rescheduler.Request(pod: number, volumes: groups))
+                }
+                if !prospect.doubts.isEmpty {
+                    result.doubts[number] = prospect.doubts
+                }
             }
         }
         return result
+    }
+
+    private func prospect(of lost: LostPod, hasAPI: Bool, jobCauses: [String: Cause]) -> Prospect {
+        let pod = pods[lost.number]
+        if pod.isMirror || pod.controller?.kind == "DaemonSet" {
+            return Prospect(outcome: .endsWithNode)
+        }
+        guard let kind = pod.controller?.kind else { return Prospect(outcome: .lost, cause: .noController) }
+
+        // Does Kubernetes evict the pod?
+        guard hasAPI else { return Prospect(outcome: .waits, cause: .noAPI) }
+        guard lost.taintDelay != nil else { return Prospect(outcome: .waits, cause: .evictionsPaused) }
+        guard lost.toleration != nil else { return Prospect(outcome: .waits, cause: .toleration) }
+
+        // Does its controller create a replacement?
+        if let job = pod.job, let cause = jobCauses[job] {
+            return Prospect(outcome: cause == .backoffLimit ? .lost : .waits, cause: cause)
+        }
+        if kind == "StatefulSet" {
+            return Prospect(outcome: .waits, cause: lost.isStranded ? .strandedVolume : .identity)
+        }
+        guard Self.replacingKinds.contains(kind) else {
+            let cause: Cause = lost.isStranded ? .strandedVolume : .operatorOwned
+            return Prospect(outcome: .waits, cause: cause, doubts: ["how an operator replaces its pods"])
+        }
+
+        // Can the replacement run on another node?
+        if let application = pod.application, templateNodes[application] == nodes[lost.node].name {
+            return Prospect(outcome: .pending, cause: .namedNode)
+        }
+        if lost.isStranded {
+            return Prospect(outcome: .pending, cause: .strandedVolume)
+        }
+        let doubts = doubts(aboutReplacing: pod, volumeGroups: lost.volumeGroups)
+        guard lost.volumeGroups.isEmpty else {
+            // A volume that is tied to a zone is a disk, and stays attached for as long as the old pod is terminating.
+            return Prospect(outcome: .pending, cause: .attachedVolume, reachesScheduler: true, doubts: doubts)
+        }
+        return Prospect(outcome: .moves, reachesScheduler: true, doubts: doubts)
+    }
+
+    private func doubts(aboutReplacing pod: PodObservation, volumeGroups: [Int]) -> [String] {
+        var doubts = pod.traits?.rules?.ignored ?? []
+        if let job = pod.job, jobs[job]?.perIndex != nil {
+            doubts.append("earlier failures that count toward a Job's backoffLimitPerIndex")
+        }
+        let claimCount = pod.claims?.count ?? 0
+        if volumeGroups.count < claimCount {
+            doubts.append("whether a volume without node affinity, such as a hostPath, can follow its pod")
+        }
+        return doubts
     }
 
     /// Returns the Jobs that don't replace their evicted pods, each with the cause.
@@ -121,6 +189,7 @@ extension LossAnalysis {
                 evictions[job, default: 0] += 1
             }
         }
+
         // Older releases count a pod as failed only once its kubelet reports that.
         let countsEvictions: Bool = state.desired.spec.kubernetesVersion?.isAtLeast(1, 26) ?? true
         var causes: [String: Cause] = [:]
@@ -144,89 +213,21 @@ extension LossAnalysis {
         for (name, lost) in Dictionary(grouping: loss.nodes, by: { zone(of: $0) }) {
             guard let counts = zones[name] else { continue }
             let down = counts.down + lost.count
-            let isPartial: Bool = down < counts.size && down > 2 && down * 100 >= counts.size * 55
-            if isPartial, counts.size <= 50 { continue }
-            delays[name] = Self.detectionTime + (isPartial ? 100 : 10) * lost.count
+            let isMostlyDown = down >= NodeController.suspectCount && down * 100 >= counts.size * NodeController.suspectPercent
+            let suspectsNetwork = isMostlyDown && down < counts.size
+            if suspectsNetwork, counts.size <= NodeController.smallZoneSize {
+                continue
+            }
+
+            let interval = suspectsNetwork ? NodeController.slowTaintInterval : NodeController.taintInterval
+            delays[name] = NodeController.detectionTime + interval * lost.count
         }
         return delays
     }
 
-    /// Returns the ready pods among these of each application that has too few others.
-    func podsOfDownApplications(without ended: [Int]) -> [Application: [PodObservation]] {
-        // Pods are large, so only those of the few applications that are down are copied.
-        var ready: [Application: [Int]] = [:]
-        for number in ended where pods[number].isServing {
-            if let application = pods[number].application { ready[application, default: []].append(number) }
-        }
-        return ready.filter { application, lost in
-            let before = serving[application] ?? 0
-            let quorum = needs[application]?.quorum ?? 1
-            // An application that runs without its quorum doesn't depend on one.
-            return before - lost.count < (before >= quorum ? quorum : 1)
-        }.mapValues { numbers in numbers.map { pods[$0] } }
-    }
-
-    func applicationFindings(_ loss: Loss, fates: [Fate]) -> [Finding] {
-        let ended = fates.filter { $0.preemptor == nil || !pods[$0.pod].isPlaceholder }.map(\.pod)
-        let gone = services.isEmpty ? [] : Set(ended)
-        let down = podsOfDownApplications(without: ended)
-        guard !down.isEmpty else { return serviceFindings(ended: gone) }
-        let served = Dictionary(grouping: ended.filter { servicesByPod[$0] != nil }) { pods[$0].application }
-        let preemptors = Dictionary(fates.compactMap { fate in fate.preemptor.map { (pods[fate.pod].application, $0) } }) { $1 }
-        var recoveries: [Application: Int] = [:]
-        for fate in fates where fate.outcome == .moves && pods[fate.pod].isServing {
-            if let application = pods[fate.pod].application { recoveries[application] = min(recoveries[application] ?? .max, fate.seconds) }
-        }
-        return serviceFindings(ended: gone)
-            + down.map { application, last -> Finding in
-                let isDNS = application.namespace == "kube-system" && last.contains { $0.labels["k8s-app"] == "kube-dns" }
-                let seconds = recoveries[application]
-                let isExempt = exempt.contains(application) || last.allSatisfy { $0.traits?.allowsDowntime == true }
-                let service = serviceOutliving(application, lost: served[application] ?? [], ended: gone)
-                let isAccepted = isExempt || service != nil || !isDNS && seconds != nil && builtIn.contains(application)
-                let left = (serving[application] ?? 0) - last.count
-                let preemptor = preemptors[application].map { pods[$0].application?.description ?? "Pod \(pods[$0].title)" }
-                let harm =
-                    (preemptor.map { "is preempted by \($0), " } ?? "")
-                    + (left == 0 ? "loses its last ready pod" : "keeps only \(left) of its \(needs[application]?.wanted ?? left) members")
-                let duration = seconds.map { "is rescheduled within \(Seconds($0))" } ?? "stays down"
-                let object = "\(application.kind.lowercased())/\(application.name)"
-                // Slipway reads the annotations of only those controllers that have a path.
-                let annotated = application.path == nil ? "its pods" : "it"
-                let advice: Advice =
-                    if let service {
-                        "nothing to do: the Service \(service) keeps other ready pods"
-                    } else if isAccepted {
-                        isExempt ? "nothing to do: it allows downtime" : "nothing to do: it is a built-in add-on, and returns by itself"
-                    } else if preemptor != nil {
-                        "add room in the other zones, or raise its priority"
-                    } else if isDNS {
-                        "run workers in two zones, then spread the pods: "
-                            + "\(command: "\(state.kubectl) rollout restart --namespace kube-system \(object)")"
-                    } else {
-                        "\(spreadingAdvice(for: application, readyPods: last.count + left, loss: loss)); "
-                            + "to accept the downtime, annotate \(annotated) with \(Application.exemptionAnnotation)=true"
-                    }
-                return Finding(
-                    kind: isDNS ? .dns : .application, isOutage: !isAccepted, subject: isDNS ? "DNS (\(application))" : "\(application)",
-                    effect: "\(harm), and \(duration)", remedy: advice, recoverySeconds: seconds, applications: [application])
-            }
-    }
-
-    private func spreadingAdvice(for application: Application, readyPods: Int, loss: Loss) -> String {
-        if application.isDaemonSet { return "let it run on nodes in other zones too" }
-        if templateNodes[application] != nil { return "run at least two replicas in different zones, without nodeName" }
-        if readyPods == 1 { return "keep at least two replicas ready, in different zones" }
-        if let needs = needs[application], needs.quorum > 1 {
-            if readyPods < needs.wanted { return "bring back its members that are down" }
-            return "spread its members evenly over at least three \(loss.kind == .zone ? "zones" : "workers")"
-        }
-        let key = loss.kind == .zone ? DesiredNodes.zoneLabel : "kubernetes.io/hostname"
-        return "spread its pods with a topology spread constraint on \(key)"
-    }
-
     func volumeFindings(_ loss: Loss) -> [Finding] {
-        let stranded = loss.nodes.flatMap { volumes.byFirstNode[$0] ?? [] }.filter { volumes.reaches[$0].isSubset(of: loss.nodes) }
+        let affected = loss.nodes.flatMap { volumes.byFirstNode[$0] ?? [] }
+        let stranded = affected.filter { volumes.reaches[$0].isSubset(of: loss.nodes) }
         return stranded.flatMap { volumes.groups.all[$0] }.map { volume -> Finding in
             let copy: Advice = "replicate its data to another zone, or back it up"
             let place = volume.isOfMachine ? "its data is on the disk of \(volume.nodes.first ?? "")" : "no other node is in its zone"
@@ -244,6 +245,7 @@ extension LossAnalysis {
             var outcome: LossForecast.Pod.Outcome
             var cause: Cause
         }
+
         var counts: [Key: Int] = [:]
         var keys: [Key] = []
         for fate in fates {
@@ -252,12 +254,20 @@ extension LossAnalysis {
             let controller: String? = pod.controller.map { "\($0.kind) \(pod.namespace)/\($0.name)" }
             let owner: String = pod.application?.description ?? controller ?? "Pod \(pod.title)"
             let key = Key(owner: owner, outcome: fate.outcome, cause: cause)
-            if counts[key] == nil { keys.append(key) }
+            if counts[key] == nil {
+                keys.append(key)
+            }
             counts[key, default: 0] += 1
         }
+
         return keys.map { key -> Finding in
             let count = TerminalText.counted(counts[key] ?? 0, "pod")
-            let effect = key.outcome == .lost ? "is lost" : key.outcome == .pending ? "has \(count) pending" : "has \(count) not replaced"
+            let effect =
+                switch key.outcome {
+                case .lost: "is lost"
+                case .pending: "has \(count) pending"
+                case .moves, .waits, .endsWithNode: "has \(count) not replaced"
+                }
             return Finding(
                 kind: .pods, isOutage: false, subject: key.owner, effect: "\(effect): \(key.cause.reason)", remedy: key.cause.remedy)
         }
@@ -268,25 +278,36 @@ extension LossAnalysis {
     func budgetFindings(_ fates: [Fate], trustsOperators: Bool) -> [Finding] {
         var missing: [Int: [Fate]] = [:]
         for fate in fates where fate.outcome != .moves && pods[fate.pod].isServing {
-            for budget in budgetsByPod[fate.pod] { missing[budget, default: []].append(fate) }
-        }
-        return missing.filter { $0.value.count >= budgets[$0.key].disruptionsAllowed }.map { number, fates in
-            let budget = budgets[number]
-            // A DaemonSet wants no pod on a node that is gone.
-            let needed = fates.count { fate in
-                fate.outcome != .endsWithNode && !allowsDowntime(pods[fate.pod]) && !(trustsOperators && fate.cause == .operatorOwned)
+            for budget in budgetsByPod[fate.pod] {
+                missing[budget, default: []].append(fate)
             }
-            let isBroken = needed > budget.disruptionsAllowed
-            return Finding(
-                kind: .budget, isOutage: isBroken, subject: "disruption budget \(budget.namespace)/\(budget.name)",
-                effect: isBroken
-                    ? "stays \(TerminalText.counted(needed - budget.disruptionsAllowed, "pod")) below its minimum"
-                    : "allows no more evictions, so drains wait for the lost pods",
-                remedy: isBroken
-                    ? "run more replicas than the budget needs, spread them, and keep room for them"
-                    : "put off rolling updates during such a loss, or run more replicas than the budget needs",
-                applications: isBroken ? fates.compactMap { pods[$0.pod].application }.uniqued() : nil)
         }
+
+        let usedUp = missing.filter { budget, fates in fates.count >= budgets[budget].disruptionsAllowed }
+        return usedUp.map { budget, fates in
+            finding(about: budgets[budget], missing: fates, trustsOperators: trustsOperators)
+        }
+    }
+
+    private func finding(about budget: DisruptionBudget, missing fates: [Fate], trustsOperators: Bool) -> Finding {
+        let needed = fates.count { fate in
+            // A DaemonSet wants no pod on a node that is gone.
+            guard fate.outcome != .endsWithNode else { return false }
+            let isReplacedByOperator = trustsOperators && fate.cause == .operatorOwned
+            return !isReplacedByOperator && !allowsDowntime(pods[fate.pod])
+        }
+        let shortfall = needed - budget.disruptionsAllowed
+
+        let subject = "disruption budget \(budget.namespace)/\(budget.name)"
+        guard shortfall > 0 else {
+            return Finding(
+                kind: .budget, isOutage: false, subject: subject, effect: "allows no more evictions, so drains wait for the lost pods",
+                remedy: "put off rolling updates during such a loss, or run more replicas than the budget needs")
+        }
+        return Finding(
+            kind: .budget, isOutage: true, subject: subject, effect: "stays \(TerminalText.counted(shortfall, "pod")) below its minimum",
+            remedy: "run more replicas than the budget needs, spread them, and keep room for them",
+            applications: fates.compactMap { pods[$0.pod].application }.uniqued())
     }
 
     func allowsDowntime(_ pod: PodObservation) -> Bool {

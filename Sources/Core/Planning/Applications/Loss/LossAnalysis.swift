@@ -67,9 +67,12 @@ public struct LossAnalysis {
         // Kubernetes shows the node of a stopped machine as ready for most of a minute.
         let down = Set(keeper.machines.filter { $0.condition != .healthy }.map(\.name))
         let isUp = nodes.map { $0.isReady && !down.contains($0.name) }
-        let index = PodIndex((seen.cluster.workload?.pods ?? []).filter { !$0.isFinished && numbers[$0.node ?? ""] != nil })
+        let observedPods = seen.cluster.workload?.pods ?? []
+        let index = PodIndex(observedPods.filter { !$0.isFinished && numbers[$0.node ?? ""] != nil })
         let places = index.pods.compactMap { numbers[$0.node ?? ""] }
         let volumes = Volumes(seen.cluster.workload?.boundVolumes ?? [], nodes: numbers, isUp: isUp)
+        let isOpen = zip(nodes, isUp).map { node, isUp in node.takesPods && isUp }
+
         self.state = state
         self.keeper = keeper
         self.presence = presence
@@ -80,27 +83,48 @@ public struct LossAnalysis {
         self.pods = index.pods
         self.index = index
         self.podsWithRules = index.pods.indices.filter { pod in
-            index.pods[pod].traits?.rules.map { !$0.hostPorts.isEmpty || !$0.antiAffinity.isEmpty || !$0.ignored.isEmpty } == true
+            guard let rules = index.pods[pod].traits?.rules else { return false }
+            return !rules.hostPorts.isEmpty || !rules.antiAffinity.isEmpty || !rules.ignored.isEmpty
         }
         self.podsByNode = Array(repeating: [], count: nodes.count)
         self.needs = seen.cluster.workload?.availabilities() ?? [:]
         self.budgets = seen.cluster.workload?.budgets ?? []
         self.budgetsByPod = Array(repeating: [], count: places.count)
         self.volumes = volumes
-        self.rescheduler = Rescheduler(
-            index, places: places, nodes: nodes, isOpen: zip(nodes, isUp).map { $0.takesPods && $1 }, reaches: volumes.reaches)
+        self.rescheduler = Rescheduler(index, places: places, nodes: nodes, isOpen: isOpen, reaches: volumes.reaches)
+
+        indexNodes()
+        indexPods(places: places)
+    }
+
+    private mutating func indexNodes() {
         for node in nodes.indices {
-            if let pool = nodes[node].labels[DesiredNodes.poolLabel] { poolMembers[pool] = node }
+            if let pool = nodes[node].labels[DesiredNodes.poolLabel] {
+                poolMembers[pool] = node
+            }
+
             let name = zone(of: node)
-            let counts = zones[name] ?? (size: 0, down: 0)
-            zones[name] = (size: counts.size + 1, down: counts.down + (isUp[node] ? 0 : 1))
+            var counts = zones[name] ?? (size: 0, down: 0)
+            counts.size += 1
+            if !isUp[node] {
+                counts.down += 1
+            }
+            zones[name] = counts
         }
-        for (pod, node) in places.enumerated() where isUp[node] && !index.pods[pod].isEnding {
+    }
+
+    /// - Parameter places: the node of each pod.
+    private mutating func indexPods(places: [Int]) {
+        for (pod, node) in places.enumerated() where isUp[node] && !pods[pod].isEnding {
             podsByNode[node].append(pod)
-            if index.pods[pod].isServing, let application = index.pods[pod].application { serving[application, default: 0] += 1 }
+            if pods[pod].isServing, let application = pods[pod].application {
+                serving[application, default: 0] += 1
+            }
         }
         for (number, budget) in budgets.enumerated() {
-            for pod in index.matching(budget.selector, in: [budget.namespace]) { budgetsByPod[pod].append(number) }
+            for pod in index.matching(budget.selector, in: [budget.namespace]) {
+                budgetsByPod[pod].append(number)
+            }
         }
     }
 
@@ -120,40 +144,50 @@ public struct LossAnalysis {
             let result = scenario(loss, listsPods: target != LossForecast.anyTarget)
             ranked.append((result.severity, result))
         }
-        let scenarios = ranked.sorted { $1.severity.lexicographicallyPrecedes($0.severity) }.map(\.scenario)
+        ranked.sort { $1.severity.lexicographicallyPrecedes($0.severity) }
+        let scenarios = ranked.map(\.scenario)
+
+        let alreadyDown = keeper.machines.filter { $0.condition != .healthy || $0.lacksEtcd }
+        return LossForecast(
+            cluster: state.name, target: target, survives: scenarios.allSatisfy(\.survives), verdict: .init(scenarios.flatMap(\.findings)),
+            alreadyDown: alreadyDown.map(\.name), scenarios: scenarios, ignored: describeIgnoredRules())
+    }
+
+    private func describeIgnoredRules() -> [String] {
         var rules: [String] = ignored.sorted { $0.key < $1.key }.map { rule, affected in
             let example: String = affected.map { pods[$0].title }.min() ?? ""
             return affected.count == 1 ? "\(rule) (\(example))" : "\(rule) (\(affected.count) pods, such as \(example))"
         }
-        if nodes.contains(where: { $0.allocatable == nil }) { rules.append("the room on nodes that report no allocatable resources") }
+        if nodes.contains(where: { $0.allocatable == nil }) {
+            rules.append("the room on nodes that report no allocatable resources")
+        }
         rules.append("dependencies between applications, quotas, webhooks' decisions and image pulls")
-        return LossForecast(
-            cluster: state.name, target: target, survives: scenarios.allSatisfy(\.survives), verdict: .init(scenarios.flatMap(\.findings)),
-            alreadyDown: keeper.machines.filter { $0.condition != .healthy || $0.lacksEtcd }.map(\.name), scenarios: scenarios,
-            ignored: rules)
+        return rules
     }
 
     func zone(of node: Int) -> String { nodes[node].labels[DesiredNodes.zoneLabel] ?? "" }
 
     private mutating func scenario(_ loss: Loss, listsPods: Bool) -> LossForecast.Scenario {
-        let (etcd, own) = controlPlaneFindings(loss)
+        let (etcd, infrastructure) = controlPlaneFindings(loss)
         let hasAPI = etcd.hasQuorum && controlPlane.servesAPI(without: loss.machines)
         let (fates, workload) = forecastWorkload(in: loss, hasAPI: hasAPI)
         harmed.formUnion(workload.flatMap { $0.applications ?? [] })
-        var findings = own + workload + volumeFindings(loss)
-        if hasAPI { findings += podFindings(fates) }
-        func rank(_ finding: Finding) -> (Int, Int, Int, String) {
-            let kind: Int = Finding.Kind.allCases.firstIndex(of: finding.kind) ?? 0
-            return (finding.isOutage ? 0 : finding.isUncertain ? 1 : 2, kind, finding.recoverySeconds == nil ? 0 : 1, finding.subject)
+
+        var findings = infrastructure + workload + volumeFindings(loss)
+        if hasAPI {
+            findings += podFindings(fates)
         }
-        findings = findings.map { (rank: rank($0), finding: $0) }.sorted { $0.rank < $1.rank }.map(\.finding)
+        let ranked = findings.map { (rank: FindingRank($0), finding: $0) }
+        findings = ranked.sorted { $0.rank < $1.rank }.map(\.finding)
+
+        let verdict = LossForecast.Verdict(findings)
+        let hasAPIOutage = infrastructure.contains { $0.kind == .api && $0.isOutage }
+        let listedPods = listsPods ? fates.map { listed($0) } : nil
         let response = keeperResponse(to: loss, hasAPI: hasAPI)
         return LossForecast.Scenario(
-            kind: loss.kind, name: loss.name, machines: loss.machines, survives: LossForecast.Verdict(findings) == .survives,
-            verdict: LossForecast.Verdict(findings), etcd: etcd,
-            keepsAPIAddress: hasAPI && !own.contains { $0.kind == .api && $0.isOutage }, findings: findings,
-            pods: listsPods ? fates.map { listed($0) } : nil, keeper: response.whileSilent, keeperIfGone: response.ifGone,
-            autoscaler: autoscalerResponse(to: loss, fates: fates, hasAPI: hasAPI, keeper: response))
+            kind: loss.kind, name: loss.name, machines: loss.machines, survives: verdict == .survives, verdict: verdict, etcd: etcd,
+            keepsAPIAddress: hasAPI && !hasAPIOutage, findings: findings, pods: listedPods, keeper: response.whileSilent,
+            keeperIfGone: response.ifGone, autoscaler: autoscalerResponse(to: loss, fates: fates, hasAPI: hasAPI, keeper: response))
     }
 
     private func listed(_ fate: Fate) -> LossForecast.Pod {
@@ -164,18 +198,51 @@ public struct LossAnalysis {
 
     private func losses(_ target: String) throws -> [Loss] {
         func loss(_ kind: LossForecast.Scenario.Kind, _ name: String, _ machines: [String]) -> Loss {
-            Loss(kind: kind, name: name, machines: machines, nodes: Set(machines.compactMap { nodeNumbers[$0] }.filter { isUp[$0] }))
+            let running = machines.compactMap { nodeNumbers[$0] }.filter { isUp[$0] }
+            return Loss(kind: kind, name: name, machines: machines, nodes: Set(running))
         }
+
         let byZone = Dictionary(grouping: keeper.machines, by: \.zone).sorted { $0.key < $1.key }
-        var all: [Loss] = byZone.map { loss(.zone, $0.key, $0.value.map(\.name)) }
+        var all: [Loss] = byZone.map { zone, machines in loss(.zone, zone, machines.map(\.name)) }
         all += keeper.machines.map { loss(.machine, $0.name, [$0.name]) }
-        if target == LossForecast.anyTarget { return all }
-        if let named = all.first(where: { $0.name == target }) { return [named] }
+        if target == LossForecast.anyTarget {
+            return all
+        }
+        if let named = all.first(where: { $0.name == target }) {
+            return [named]
+        }
+
+        let zoneNames = byZone.map(\.key).joined(separator: ", ")
         throw SlipwayError(
             .notFound, at: Address(.cluster, state.name), doing: "rehearsing a loss",
             cause: "it has no zone or machine \(TerminalText.quoted(target))",
-            hint:
-                "use any, a zone (\(byZone.map(\.key).joined(separator: ", "))), or a machine from: \(slipway: "get machines \(state.name)")"
-        )
+            hint: "use any, a zone (\(zoneNames)), or a machine from: \(slipway: "get machines \(state.name)")")
+    }
+}
+
+/// Orders a scenario's findings, worst first. The fields are compared in this order.
+private struct FindingRank: Comparable {
+    /// Outages come first, and then the possible ones.
+    let certainty: Int
+    let kind: Int
+    /// Lasting effects come first.
+    let recovery: Int
+    let subject: String
+
+    init(_ finding: LossForecast.Finding) {
+        if finding.isOutage {
+            certainty = 0
+        } else if finding.isUncertain {
+            certainty = 1
+        } else {
+            certainty = 2
+        }
+        kind = LossForecast.Finding.Kind.allCases.firstIndex(of: finding.kind) ?? 0
+        recovery = finding.recoverySeconds == nil ? 0 : 1
+        subject = finding.subject
+    }
+
+    static func < (left: Self, right: Self) -> Bool {
+        (left.certainty, left.kind, left.recovery, left.subject) < (right.certainty, right.kind, right.recovery, right.subject)
     }
 }

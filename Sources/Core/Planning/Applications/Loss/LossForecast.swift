@@ -11,7 +11,13 @@ public struct LossForecast: Codable, Sendable, Equatable {
         case unknown
 
         init(_ findings: [Finding]) {
-            self = findings.contains(where: \.isOutage) ? .outage : findings.contains(where: \.isUncertain) ? .unknown : .survives
+            if findings.contains(where: \.isOutage) {
+                self = .outage
+            } else if findings.contains(where: \.isUncertain) {
+                self = .unknown
+            } else {
+                self = .survives
+            }
         }
     }
 
@@ -65,7 +71,11 @@ public struct LossForecast: Codable, Sendable, Equatable {
         @Transient var applications: [Application]?
 
         public var isUncertain: Bool { dependsOn != nil }
-        public var sentence: String { "\(subject) \(effect)" + (dependsOn.map { ", depending on \($0.joined(separator: "; "))" } ?? "") }
+
+        public var sentence: String {
+            guard let dependsOn else { return "\(subject) \(effect)" }
+            return "\(subject) \(effect), depending on \(dependsOn.joined(separator: "; "))"
+        }
     }
 
     public struct Pod: Codable, Sendable, Equatable {
@@ -104,14 +114,18 @@ public struct LossForecast: Codable, Sendable, Equatable {
 
 extension LossForecast.Scenario {
     /// The outages, or else the possible ones.
-    public var decisiveFindings: [LossForecast.Finding] { findings.filter { verdict == .unknown ? $0.isUncertain : $0.isOutage } }
+    public var decisiveFindings: [LossForecast.Finding] {
+        verdict == .unknown ? findings.filter(\.isUncertain) : findings.filter(\.isOutage)
+    }
 
     /// The worst outage and the number of others, or nil if the cluster survives.
     public var summary: String? {
         let outages = decisiveFindings
-        return outages.first.map {
-            (verdict == .unknown ? "possibly: " : "") + $0.sentence + (outages.count > 1 ? " (and \(outages.count - 1) more)" : "")
-        }
+        guard let worst = outages.first else { return nil }
+
+        let doubt = verdict == .unknown ? "possibly: " : ""
+        let others = outages.count > 1 ? " (and \(outages.count - 1) more)" : ""
+        return doubt + worst.sentence + others
     }
 
     /// Counts that order scenarios, most significant first.
