@@ -18,11 +18,14 @@ public struct ConsentedLosses {
     public init(of plan: Plan, seen: Observation) {
         self.plan = plan
         self.seen = seen
-        let drained = plan.targets(of: .drainNode).union(plan.limits.map { $0.drains + $0.deletes } ?? [])
+
+        let withinLimits = plan.limits.map { $0.drains + $0.deletes } ?? []
+        let drained = plan.targets(of: .drainNode).union(withinLimits)
         let changes = plan.nodeChanges(of: seen.cluster.nodes)
         let lenient = DrainOptions(deletesEmptyDirData: true, deletesUnmanagedPods: true)
         evicted = (seen.cluster.workload?.pods ?? []).filter { pod in
-            guard let node = pod.node, !pod.isFinished, !pod.isEnding, DrainVerdict(pod, options: lenient) == .evict else { return false }
+            guard let node = pod.node, !pod.isFinished, !pod.isEnding else { return false }
+            guard DrainVerdict(pod, options: lenient) == .evict else { return false }
             return drained.contains(node) || changes[node]?.evictingTaint(of: pod) != nil
         }
     }
@@ -40,33 +43,44 @@ public struct ConsentedLosses {
         switch consent {
         case .skipPodWait: outages { $0 != .singleReplica }
         case .forceDrain: budgets + lastPods + outages { $0 == .noOtherNode }
-        case .deleteEmptyDirData:
-            evicted.filter(\.usesEmptyDir).map { Loss(subject: $0.owner, explanation: "the pod \($0.title) has emptyDir volumes") }
-        case .deleteUnmanagedPods:
-            evicted.filter { $0.controller == nil }.map {
-                Loss(subject: $0.owner, explanation: "the pod \($0.title) has no controller that re-creates it")
-            }
-        case .moveVolumes:
-            (plan.volumeMoves ?? []).flatMap { move in
-                move.volumes.map {
-                    Loss(subject: "\($0.claim) \(move.to)", explanation: "the volume of claim \($0.claim) moves to \(move.to)")
-                }
-            }
-        case .deleteVolumes:
-            deletedVolumes.map { volume in
-                let claim = "\(volume.namespace)/\(volume.claim)"
-                let nodes = volume.nodes.joined(separator: ", ")
-                return Loss(subject: claim, explanation: "the volume of claim \(claim) is on the disk of \(nodes)")
-            }
+        case .deleteEmptyDirData: emptyDirs
+        case .deleteUnmanagedPods: unmanagedPods
+        case .moveVolumes: movedVolumes
+        case .deleteVolumes: deletedVolumes
         // The plan's steps or limits name these objects, and `apply` checks those separately.
         case .deleteCustomObjects, .deleteManifestData, .overwriteManifestData: []
         }
     }
 
+    private var emptyDirs: [Loss] {
+        evicted.filter(\.usesEmptyDir).map { pod in
+            Loss(subject: pod.owner, explanation: "the pod \(pod.title) has emptyDir volumes")
+        }
+    }
+
+    private var unmanagedPods: [Loss] {
+        evicted.filter { $0.controller == nil }.map { pod in
+            Loss(subject: pod.owner, explanation: "the pod \(pod.title) has no controller that re-creates it")
+        }
+    }
+
+    private var movedVolumes: [Loss] {
+        (plan.volumeMoves ?? []).flatMap { move in
+            move.volumes.map { volume in
+                Loss(subject: "\(volume.claim) \(move.to)", explanation: "the volume of claim \(volume.claim) moves to \(move.to)")
+            }
+        }
+    }
+
     /// The volumes that go with their machines, in the plan or in the later stages that it forecasts.
-    private var deletedVolumes: [BoundVolume] {
-        let later = Set((plan.forecast?.disruptions ?? []).filter { $0.actions.contains(.deleteMachine) }.map(\.machine))
-        return Planner.deletedVolumes(plan, seen: seen, later: later)
+    private var deletedVolumes: [Loss] {
+        let laterDeletions = (plan.forecast?.disruptions ?? []).filter { $0.actions.contains(.deleteMachine) }
+        let volumes = Planner.deletedVolumes(plan, seen: seen, later: Set(laterDeletions.map(\.machine)))
+        return volumes.map { volume in
+            let claim = "\(volume.namespace)/\(volume.claim)"
+            let nodes = volume.nodes.joined(separator: ", ")
+            return Loss(subject: claim, explanation: "the volume of claim \(claim) is on the disk of \(nodes)")
+        }
     }
 
     private func outages(where matters: (Outage.Cause) -> Bool) -> [Loss] {
@@ -78,7 +92,10 @@ public struct ConsentedLosses {
     /// The budgets of the evicted pods. Those that allow evictions count too, because the drains may use that up.
     private var budgets: [Loss] {
         let pods = Dictionary(grouping: evicted, by: \.namespace)
-        return (seen.cluster.workload?.budgets ?? []).filter { pods[$0.namespace]?.contains(where: $0.covers) == true }.map { budget in
+        let covering = (seen.cluster.workload?.budgets ?? []).filter { budget in
+            pods[budget.namespace]?.contains(where: budget.covers) == true
+        }
+        return covering.map { budget in
             let title = "PodDisruptionBudget \(budget.namespace)/\(budget.name)"
             return Loss(subject: title, explanation: "\(title) may be overridden")
         }
@@ -87,7 +104,8 @@ public struct ConsentedLosses {
     /// The applications whose last ready pod a drain would otherwise keep.
     private var lastPods: [Loss] {
         let pods = (seen.cluster.workload?.pods ?? []).filter { !$0.isFinished }.byApplication
-        return evicted.byApplication.keys.filter { pods[$0]?.count ?? 0 > 1 }.sorted().map {
+        let replicated = evicted.byApplication.keys.filter { (pods[$0]?.count ?? 0) > 1 }
+        return replicated.sorted().map {
             Loss(subject: $0.description, explanation: "\($0) may lose its last ready pod")
         }
     }
@@ -96,6 +114,12 @@ public struct ConsentedLosses {
 extension PodObservation {
     /// The pod's application or other controller, or else the pod itself.
     fileprivate var owner: String {
-        application?.description ?? controller.map { "\($0.kind) \(namespace)/\($0.name)" } ?? title
+        if let application {
+            return application.description
+        }
+        if let controller {
+            return "\(controller.kind) \(namespace)/\(controller.name)"
+        }
+        return title
     }
 }

@@ -27,8 +27,13 @@ public struct EvictionOrder: Sendable {
     /// Leaves out the pods that have nowhere to go, for as long as others remain to be evicted.
     public func first(among pods: [PodObservation], on node: String, _ options: DrainOptions) -> [PodObservation] {
         guard let last = pinned[node], options.isForced != true else { return pods }
-        func isDue(_ pod: PodObservation) -> Bool { !pod.isEnding && DrainVerdict(pod, options: options) == .evict }
-        let others = pods.filter { pod in !isDue(pod) || pod.application.map(last.contains) != true }
+        func isDue(_ pod: PodObservation) -> Bool {
+            !pod.isEnding && DrainVerdict(pod, options: options) == .evict
+        }
+        func goesLast(_ pod: PodObservation) -> Bool {
+            isDue(pod) && pod.application.map(last.contains) == true
+        }
+        let others = pods.filter { !goesLast($0) }
         return others.contains(where: isDue) ? others : pods
     }
 }

@@ -10,7 +10,9 @@ extension ForecastInput {
         let deleted = whole.targets(of: .deleteMachine)
         // A machine that is admitted only to be deleted is no destination, and the drain of one that is down ends no ready pod.
         let earlier = plans.dropLast().flatMap(\.steps).filter { step in
-            !deleted.contains(step.machineName) && !(step.action.name == .drainNode && returning.contains(step.machineName))
+            guard !deleted.contains(step.machineName) else { return false }
+            let drainsDownMachine = step.action.name == .drainNode && returning.contains(step.machineName)
+            return !drainsDownMachine
         }
         whole.steps = earlier + whole.steps
         self.init(whole, seen: seen.reviving(returning, of: state), state: state, spec: spec, drain: drain)
@@ -30,13 +32,16 @@ extension Observation {
                     name: name, providerID: name, zone: design.zone, role: design.role, instanceType: design.instanceType,
                     address: IPv4Address(rawValue: 0), status: .running, tags: [:]))
         }
+
         for (index, node) in cluster.nodes.enumerated() where names.contains(node.name) {
             seen.cluster.nodes[index].conditions = [NodeObservation.Condition(type: "Ready", status: "True")]
         }
         for (index, pod) in (cluster.workload?.pods ?? []).enumerated() where names.contains(pod.node ?? "") && pod.crash == nil {
             seen.cluster.workload?.pods[index].isReady = true
             // Other controllers have already replaced a terminating pod. A StatefulSet does so only once the pod is gone.
-            if pod.controller?.kind == "StatefulSet" { seen.cluster.workload?.pods[index].isEnding = false }
+            if pod.controller?.kind == "StatefulSet" {
+                seen.cluster.workload?.pods[index].isEnding = false
+            }
         }
         return seen
     }

@@ -19,6 +19,7 @@ extension ForecastInput {
             changed[template.owner, default: []].append(pod.name)
             seen.cluster.workload?.pods[index] = pod.recreated(from: template.pod)
         }
+
         return changed.sorted { $0.key < $1.key }.map { application, names in
             let pods = TerminalText.listed(names.sorted(), atMost: 3)
             return "\(application) has a change that is not yet deployed, and \(pods) will restart with it"
@@ -31,6 +32,7 @@ extension ForecastInput {
         let active = Set(pods.compactMap(\.application))
         let idle = templates.filter { !active.contains($0.owner) }
         guard !idle.isEmpty else { return [] }
+
         var destinations = Destinations(after: plan, seen: seen)
         destinations.equip(self)
         let daemons = daemonRequestsByPool
@@ -41,6 +43,7 @@ extension ForecastInput {
         }
         let before = seen.cluster.nodes.map { emptied($0, pool: state.machines[$0.name]?.pool) }
         let after = destinations.nodes.map { emptied($0.model, pool: $0.machine?.pool) }
+
         let stranded = idle.filter { template in
             !after.contains(where: template.pod.fits) && before.contains(where: template.pod.fits)
         }
@@ -69,8 +72,12 @@ extension PodObservation {
     /// A template lacks what admission adds, such as default requests and tolerations, so the running pod supplies those.
     fileprivate func recreated(from template: PodObservation) -> PodObservation {
         var pod = self
-        if template.requests.milliCPUs > 0 { pod.traits?.requests.milliCPUs = template.requests.milliCPUs }
-        if template.requests.memory > 0 { pod.traits?.requests.memory = template.requests.memory }
+        if template.requests.milliCPUs > 0 {
+            pod.traits?.requests.milliCPUs = template.requests.milliCPUs
+        }
+        if template.requests.memory > 0 {
+            pod.traits?.requests.memory = template.requests.memory
+        }
         pod.traits?.placement = template.placement
         pod.traits?.placement.tolerations += placement.tolerations
         return pod

@@ -35,20 +35,30 @@ public struct ForecastInput: Sendable {
     public var unknownTypes: Set<String> {
         guard !plan.targets(of: .drainNode).isEmpty else { return [] }
         let known = samples
-        return Set(changedMachines.filter { $0.host == nil && known[$0.pool]?[$0.instanceType] == nil }.map(\.instanceType))
+        let unsampled = changedMachines.filter { $0.host == nil && known[$0.pool]?[$0.instanceType] == nil }
+        return Set(unsampled.map(\.instanceType))
     }
 
     /// The applications that lose a pod to a drain, and whose controllers decide what that means: those with a pod that doesn't serve,
     /// those with a single pod, and those whose pods may share a node because their template names it.
     public var applicationsToRead: [Application] {
-        let drained = plan.targets(of: .drainNode).union(plan.nodeChanges(of: seen.cluster.nodes).filter { !$0.value.taints.isEmpty }.keys)
+        let tainted = plan.nodeChanges(of: seen.cluster.nodes).filter { !$0.value.taints.isEmpty }.keys
+        let drained = plan.targets(of: .drainNode).union(tainted)
         guard !drained.isEmpty else { return [] }
+
         let down = seen.machines(of: state) { !$0.isInService }
-        return (seen.cluster.workload?.pods ?? []).filter { !$0.isFinished }.byApplication.filter { application, pods in
-            guard !application.isDaemonSet, pods.contains(where: { $0.isServing && drained.contains($0.node ?? "") }) else { return false }
-            return pods.contains { !$0.isServing || down.contains($0.node ?? "") }
-                || application.path != nil && pods.allSatisfy { $0.node == pods[0].node }
-        }.keys.sorted()
+        let unfinished = (seen.cluster.workload?.pods ?? []).filter { !$0.isFinished }
+        let undecided = unfinished.byApplication.filter { application, pods in
+            guard !application.isDaemonSet else { return false }
+            let losesPod = pods.contains { $0.isServing && drained.contains($0.node ?? "") }
+            guard losesPod else { return false }
+            let isDegraded = pods.contains { !$0.isServing || down.contains($0.node ?? "") }
+            if isDegraded {
+                return true
+            }
+            return application.path != nil && pods.allSatisfy { $0.node == pods[0].node }
+        }
+        return undecided.keys.sorted()
     }
 
     /// - Parameter pods: the application's pods.
@@ -57,22 +67,30 @@ public struct ForecastInput: Sendable {
         let active = pods.filter { !$0.isEnding }
         let isMoving = active.contains { $0.uid == policy.replacedPod }
         guard isMoving || policy.progress(among: pods) == .progressing, let wanted = needs[application]?.wanted else { return }
+
         // A rollout's extra pods need no room in the end. The oldest ready pods stand for those that remain.
-        let ranked = active.sorted { ($0.isServing ? 0 : 1, $0.created, $0.uid) < ($1.isServing ? 0 : 1, $1.created, $1.uid) }
+        let ranked = active.sorted { left, right in
+            guard left.isServing == right.isServing else { return left.isServing }
+            return (left.created, left.uid) < (right.created, right.uid)
+        }
         let extra = Set(ranked.dropFirst(wanted).map(\.uid))
-        if !extra.isEmpty { seen.cluster.workload?.pods.removeAll { extra.contains($0.uid) } }
+        if !extra.isEmpty {
+            seen.cluster.workload?.pods.removeAll { extra.contains($0.uid) }
+        }
     }
 
     /// One ready pod of each application that loses a pod to a drain of a working node.
     public var evictedPods: [Application: PodObservation] {
-        let drained = plan.targets(of: .drainNode).intersection(seen.machines(where: \.isWorking).union(returning))
+        let working = seen.machines(where: \.isWorking).union(returning)
+        let drained = plan.targets(of: .drainNode).intersection(working)
         let evicted = pods.filter { drained.contains($0.node ?? "") && !isExempt($0) }.guarded
         return evicted.filter { !$0.key.isDaemonSet }.compactMapValues(\.first)
     }
 
     /// Confines an application to the node that its pod template names.
     public mutating func pin(_ application: Application, to node: String) {
-        guard let label = seen.cluster.nodes.first(where: { $0.name == node })?.labels[Destinations.hostnameLabel] else { return }
+        let observed = seen.cluster.nodes.first { $0.name == node }
+        guard let label = observed?.labels[Destinations.hostnameLabel] else { return }
         pinned.insert(application)
         for (index, pod) in (seen.cluster.workload?.pods ?? []).enumerated() where pod.node == node && pod.application == application {
             // Without the scheduler, no taint keeps a pod away.
@@ -91,11 +109,13 @@ public struct ForecastInput: Sendable {
     /// A running node of each pool and instance type.
     var samples: [String: [String: NodeObservation]] {
         let types = Dictionary(seen.cloud.machines.map { ($0.name, $0.instanceType) }, uniquingKeysWith: { first, _ in first })
-        return seen.cluster.nodes.reduce(into: [:]) { samples, node in
+        var samples: [String: [String: NodeObservation]] = [:]
+        for node in seen.cluster.nodes {
             // A node that is being resized in place is cordoned, and may still report its former size.
-            guard node.takesPods, let pool = state.machines[node.name]?.pool, let type = types[node.name] else { return }
+            guard node.takesPods, let pool = state.machines[node.name]?.pool, let type = types[node.name] else { continue }
             samples[pool, default: [:]][type] = node
         }
+        return samples
     }
 
     func isExempt(_ pod: PodObservation) -> Bool { pod.traits?.allowsDowntime == true || pod.application.map(exempt.contains) == true }

@@ -11,7 +11,7 @@ public struct NodeChange: Sendable {
         let stale = design.staleLabels(on: node)
         taints = design.taints.filter { $0.effect == .noExecute && !node.taints.contains($0) }
         oldLabels = node.labels
-        labels = node.labels.filter { !stale.contains($0.key) }.merging(design.labels) { $1 }
+        labels = node.labels.filter { !stale.contains($0.key) }.merging(design.labels) { _, new in new }
     }
 
     /// Whether no pod can be affected.
@@ -19,7 +19,10 @@ public struct NodeChange: Sendable {
 
     /// Returns whether Kubernetes ends the pod. Only a DaemonSet ends pods because of their node's labels.
     public func ends(_ pod: PodObservation) -> Bool {
-        evictingTaint(of: pod) != nil || pod.controller?.kind == "DaemonSet" && deselects(pod)
+        if evictingTaint(of: pod) != nil {
+            return true
+        }
+        return pod.controller?.kind == "DaemonSet" && deselects(pod)
     }
 
     func evictingTaint(of pod: PodObservation) -> Taint? { pod.isMirror ? nil : taints.first(where: pod.placement.isEvicted) }
@@ -34,9 +37,12 @@ extension Plan {
     /// Returns the change of each of these nodes that the plan admits, by name.
     func nodeChanges(of nodes: [NodeObservation]) -> [String: NodeChange] {
         let designs = admissions
-        return Dictionary(
-            nodes.compactMap { node in designs[node.name].map { (node.name, NodeChange(of: node, to: $0)) } },
-            uniquingKeysWith: { first, _ in first })
+        var changes: [String: NodeChange] = [:]
+        for node in nodes {
+            guard let design = designs[node.name], changes[node.name] == nil else { continue }
+            changes[node.name] = NodeChange(of: node, to: design)
+        }
+        return changes
     }
 }
 
@@ -46,9 +52,9 @@ extension Planner {
         let changes = plan.nodeChanges(of: seen.cluster.nodes)
         let drained = plan.targets(of: .drainNode)
         return (seen.cluster.workload?.pods ?? []).compactMap { pod in
-            guard let node = pod.node, !drained.contains(node), changes[node]?.evictingTaint(of: pod) != nil,
-                case .refuse(let why, let flag) = DrainVerdict(pod, options: drain.options(nil))
-            else { return nil }
+            guard let node = pod.node, !drained.contains(node) else { return nil }
+            guard changes[node]?.evictingTaint(of: pod) != nil else { return nil }
+            guard case .refuse(let why, let flag) = DrainVerdict(pod, options: drain.options(nil)) else { return nil }
             return Drain.Refused(pod: pod, why: why, flag: flag)
         }
     }

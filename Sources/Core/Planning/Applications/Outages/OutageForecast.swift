@@ -10,6 +10,24 @@ public struct OutageForecast {
         public init() {}
     }
 
+    /// An application whose outage is being looked for.
+    private struct Candidate {
+        let application: Application
+        let ready: [PodObservation]
+        /// Whether the user has accepted its downtime.
+        let isWaived: Bool
+        /// The ready pods that a new taint evicts.
+        let tainted: [PodObservation]
+        /// The clause that names that taint, or nil if there is none.
+        let intolerance: String?
+
+        func outage(_ cause: Outage.Cause, _ pods: [PodObservation], _ explanation: String, needsConsent: Bool = false) -> Outage {
+            Outage(application, cause, pods: pods, explanation, needsConsent: needsConsent && !isWaived)
+        }
+    }
+
+    private static let deselection = "the pods select a label that their nodes lose"
+
     private let plan: Plan
     private let state: ClusterState
     private let spec: ClusterSpec
@@ -37,38 +55,55 @@ public struct OutageForecast {
 
     public static func result(for input: ForecastInput) -> Result {
         var result = Result()
-        guard !input.plan.takesClusterDown, input.plan.mayEndPods, input.seen.cluster.workload?.pods.isEmpty == false else { return result }
+        let hasPods = input.seen.cluster.workload?.pods.isEmpty == false
+        guard !input.plan.takesClusterDown, input.plan.mayEndPods, hasPods else { return result }
+
         var forecast = OutageForecast(input)
         var outages = input.sharedVolumeOutages
         for (application, pods) in forecast.pods.filter(\.isServing).byApplication {
-            if let outage = forecast.outage(of: application, pods: pods) { outages.append(outage) }
+            if let outage = forecast.outage(of: application, ready: pods) {
+                outages.append(outage)
+            }
         }
         if !forecast.drains.isEmpty {
-            let stranded = outages.filter { $0.cause == .nowhereToGo || $0.cause == .noOtherNode && input.plan.isDeferred }
-            let pausing = Set(outages.filter { $0.cause == .noOtherNode }.map(\.application))
-            let room = RoomForecast(input, destinations: forecast.destinations, ignoring: Set(stranded.map(\.application)))
-            let more = (input.quotaOutages + room.outages).uniqued { "\($0.application) \($0.cause)" }
-            for index in outages.indices where room.findings.withoutSecondPod.contains(outages[index].application) {
-                outages[index].mayPass = false
-            }
-            for application in room.findings.withoutSecondPod {
-                guard let pod = forecast.startingFirst.removeValue(forKey: application) else { continue }
-                outages.append(forecast.singlePods.outage(of: application, pod: pod, because: .noRoom))
-            }
-            // The guard holds back no pod of an application whose outage it has announced, but a budget does.
-            outages += more.filter { outage in
-                let isGuarded = !pausing.contains(outage.application) && input.drain.skipsPodWait != true
-                return outage.cause != .blocked || isGuarded || forecast.needs[outage.application]?.allowedDisruptions != nil
-            }
-            let lasting = Set(more.filter(\.needsConsent).map(\.application))
-            outages.removeAll { $0.cause == .singleReplica && lasting.contains($0.application) }
-            for application in lasting { forecast.startingFirst[application] = nil }
+            forecast.accountForRoomAndQuotas(in: &outages, input: input)
         }
+
         result.outages = (forecast.rejections + outages).sorted {
             ($0.application, $0.cause.rawValue) < ($1.application, $1.cause.rawValue)
         }
         result.startsFirst = forecast.startingFirst.keys.sorted()
         return result
+    }
+
+    /// Rehearses the drains, adds the outages that a lack of room or a quota causes, and corrects those that were found without it.
+    private mutating func accountForRoomAndQuotas(in outages: inout [Outage], input: ForecastInput) {
+        let stranded = outages.filter { $0.cause == .nowhereToGo || ($0.cause == .noOtherNode && input.plan.isDeferred) }
+        let pausing = Set(outages.filter { $0.cause == .noOtherNode }.map(\.application))
+        let room = RoomForecast(input, destinations: destinations, ignoring: Set(stranded.map(\.application)))
+        let shortages = (input.quotaOutages + room.outages).uniqued { "\($0.application) \($0.cause)" }
+
+        let withoutSecondPod = room.findings.withoutSecondPod
+        for index in outages.indices where withoutSecondPod.contains(outages[index].application) {
+            outages[index].mayPass = false
+        }
+        for application in withoutSecondPod {
+            guard let pod = startingFirst.removeValue(forKey: application) else { continue }
+            outages.append(singlePods.outage(of: application, pod: pod, because: .noRoom))
+        }
+
+        outages += shortages.filter { outage in
+            guard outage.cause == .blocked else { return true }
+            // The guard holds back no pod of an application whose outage it has announced, but a budget does.
+            let isGuarded = !pausing.contains(outage.application) && input.drain.skipsPodWait != true
+            return isGuarded || needs[outage.application]?.allowedDisruptions != nil
+        }
+
+        let lasting = Set(shortages.filter(\.needsConsent).map(\.application))
+        outages.removeAll { $0.cause == .singleReplica && lasting.contains($0.application) }
+        for application in lasting {
+            startingFirst[application] = nil
+        }
     }
 
     private init(_ input: ForecastInput) {
@@ -85,115 +120,156 @@ public struct OutageForecast {
         singlePods = SinglePodForecast(input)
         needs = input.availabilities
         unready = input.pods.filter { !$0.isReady }.byApplication
+
         let serving = seen.machines(where: \.runsPods)
         let working = seen.cluster.nodes.filter { serving.contains($0.name) }
         let nodes = working.keyed(by: \.name)
         self.nodes = nodes
         pods = (seen.cluster.workload?.pods ?? []).filter { nodes[$0.node ?? ""] != nil }
-        drains = Dictionary(
-            plan.steps.enumerated().filter { $0.element.action.name == .drainNode }.map { ($0.element.address.name, $0.offset) },
-            uniquingKeysWith: min)
+
+        let drainSteps = plan.steps.enumerated().filter { $0.element.action.name == .drainNode }
+        drains = Dictionary(drainSteps.map { ($0.element.address.name, $0.offset) }, uniquingKeysWith: min)
         changes = plan.admissions.reduce(into: [:]) { changes, admission in
             changes[admission.key] = nodes[admission.key].map { NodeChange(of: $0, to: admission.value) }
         }
-        let deleted = plan.targets(of: .deleteMachine)
-        leavesNoWorker =
-            !plan.newMachines.contains { $0.role == .worker }
-            && !state.machines.values.contains { $0.role == .worker && !deleted.contains($0.name) }
+        leavesNoWorker = input.leavesNoWorker
+
         let unlisted = plan.targets(of: .deleteNode)
-        let stuck = (seen.cluster.workload?.pods ?? []).filter { pod in
-            guard let node = pod.node, nodes[node] == nil, !pod.isFinished else { return false }
-            // A forced drain stops waiting for a pod whose node stays.
-            guard drain.isForced != true || unlisted.contains(node) else { return false }
-            // Only a StatefulSet has yet to replace a pod that is terminating.
-            return !pod.isEnding || pod.controller?.kind == "StatefulSet"
-        }
+        let stuck = input.podsStuck(outside: nodes, unlisted: unlisted)
         degraded = Set(stuck.compactMap(\.application))
         let repaired = unlisted.union(plan.admissions.keys)
         lost = stuck.filter { !repaired.contains($0.node ?? "") }.byApplication
+
         destinations = Destinations(after: plan, seen: seen)
-        if !drains.isEmpty { destinations.equip(input) }
+        if !drains.isEmpty {
+            destinations.equip(input)
+        }
     }
 
     private func evictingTaint(of pod: PodObservation) -> Taint? { changes[pod.node ?? ""]?.evictingTaint(of: pod) }
 
-    /// - Parameter all: the application's ready pods.
-    private mutating func outage(of application: Application, pods all: [PodObservation]) -> Outage? {
-        let isWaived = drain.skipsPodWait == true || exempt.contains(application) || all.allSatisfy { $0.traits?.allowsDowntime == true }
-        func outage(_ cause: Outage.Cause, _ pods: [PodObservation], _ explanation: String, needsConsent: Bool = false) -> Outage {
-            Outage(application, cause, pods: pods, explanation, needsConsent: needsConsent && !isWaived)
-        }
-        let tainted = all.filter { evictingTaint(of: $0) != nil }
+    private func isDrained(_ pod: PodObservation) -> Bool { drains[pod.node ?? ""] != nil }
+
+    private func candidate(_ application: Application, ready: [PodObservation]) -> Candidate {
+        let isWaived = drain.skipsPodWait == true || exempt.contains(application) || ready.allSatisfy { $0.traits?.allowsDowntime == true }
+        let tainted = ready.filter { evictingTaint(of: $0) != nil }
         let intolerance = tainted.first.flatMap(evictingTaint).map { "the pods don't tolerate the taint \($0)" }
-        let deselected = all.filter { changes[$0.node ?? ""]?.deselects($0) == true }
-        let deselection = "the pods select a label that their nodes lose"
-        if application.isDaemonSet {
-            let lost = all.filter { changes[$0.node ?? ""]?.ends($0) == true }
-            guard !lost.isEmpty else { return nil }
-            let isEverywhere = lost.count == all.count
-            return outage(
-                intolerance == nil ? .label : .taint, lost,
-                "\(intolerance ?? deselection), and \(isEverywhere ? "all" : "some") of them end",
-                needsConsent: isEverywhere)
+        return Candidate(application: application, ready: ready, isWaived: isWaived, tainted: tainted, intolerance: intolerance)
+    }
+
+    /// Returns the application's outage, or nil if it stays up. Adds it to `startingFirst` if its only pod's replacement may start first.
+    private mutating func outage(of application: Application, ready: [PodObservation]) -> Outage? {
+        let candidate = candidate(application, ready: ready)
+        guard !application.isDaemonSet else { return daemonSetOutage(of: candidate) }
+        let evicted = ready.filter { isDrained($0) || evictingTaint(of: $0) != nil }
+        guard !evicted.isEmpty else { return labelOutage(of: candidate) }
+
+        let choices = evicted.map { destinations.choice(for: $0) }
+        let stranded = zip(evicted, choices).compactMap { pod, choice in choice == .none ? pod : nil }
+        guard stranded.isEmpty else { return strandedOutage(of: candidate, stranded: stranded) }
+        if let outage = onlyNodeOutage(of: candidate, evicted: evicted, choices: choices) {
+            return outage
         }
-        let ended = all.filter { drains[$0.node ?? ""] != nil || evictingTaint(of: $0) != nil }
-        guard !ended.isEmpty else {
-            return deselected.isEmpty ? nil : outage(.label, deselected, "\(deselection), and run only until kubelet restarts")
-        }
-        let choices = ended.map { destinations.choice(for: $0) }
-        let stranded = zip(ended, choices).filter { $0.1 == .none }.map(\.0)
-        if !stranded.isEmpty {
-            if let intolerance { return outage(.taint, stranded, "\(intolerance), and no other node can take them", needsConsent: true) }
-            if plan.isDeferred(by: .hostInUse) { return outage(.noOtherNode, stranded, "down until the host has joined again") }
-            if pinned.contains(application) {
-                var found = outage(.nowhereToGo, stranded, "the pods' template names a node that is deleted", needsConsent: true)
-                found.remedy = "take nodeName out of its template, or keep the node with update.strategy: inPlace"
-                return found
+
+        let obstacle: RolloutPolicy.Obstacle? =
+            if ready.count == 1 {
+                singlePods.obstacle(toReplacing: ready[0], of: application, unready: unready[application] ?? [])
+            } else {
+                .replicas
             }
-            let volumes = stranded.map(destinations.volumes.groups)
-            // The user has agreed to lose those volumes, but not that the other replicas go with them.
-            let losesVolumes =
-                volumes.allSatisfy { $0.contains(where: destinations.volumes.isOfMachine) }
-                && (all.count == 1 || stranded.count < all.count)
-            let isIdle = leavesNoWorker && application.namespace == Validation.systemNamespace
-            return outage(
-                .nowhereToGo, stranded,
-                "no remaining node can \(volumes.contains { !$0.isEmpty } ? "mount the pods' volumes" : "take the pods")",
-                needsConsent: !losesVolumes && !isIdle)
+        if obstacle == nil {
+            startingFirst[application] = ready[0]
         }
-        if ended.count == all.count, case .only(let node, let isAvoidable) = choices[0], let turn = drains[node],
-            choices.allSatisfy({ $0 == choices[0] }), ended.allSatisfy({ drains[$0.node ?? ""] ?? 0 <= turn })
-        {
-            var found = outage(
-                .noOtherNode, ended,
-                "down while \(node) is out of service, because "
-                    + (isAvoidable ? "the other nodes are cordoned or not ready" : "no other node can take the pods"),
-                needsConsent: isAvoidable && all.count > 1 && drain.isForced != true)
-            found.nodes = [node]
-            return found
+
+        if let intolerance = candidate.intolerance {
+            return candidate.outage(.taint, candidate.tainted, "\(intolerance), and move to other nodes")
         }
-        let obstacle =
-            all.count == 1 ? singlePods.obstacle(toReplacing: all[0], of: application, unready: unready[application] ?? []) : .replicas
-        if obstacle == nil { startingFirst[application] = all[0] }
-        if let intolerance { return outage(.taint, tainted, "\(intolerance), and move to other nodes") }
-        if !isWaived, drain.isForced != true, !degraded.contains(application),
-            let blocker = blocker(of: application, ready: all, evicted: ended)
-        {
+        if let outage = blockedOutage(of: candidate, evicted: evicted) {
+            return outage
+        }
+        guard ready.count == 1, candidate.isWaived || !degraded.contains(application) else { return nil }
+        return obstacle.map { singlePods.outage(of: application, pod: ready[0], because: $0) }
+    }
+
+    /// Returns the outage of a DaemonSet whose pods end because of their nodes' new taints or labels.
+    private func daemonSetOutage(of candidate: Candidate) -> Outage? {
+        let ended = candidate.ready.filter { changes[$0.node ?? ""]?.ends($0) == true }
+        guard !ended.isEmpty else { return nil }
+        let isEverywhere = ended.count == candidate.ready.count
+        let cause: Outage.Cause = candidate.intolerance == nil ? .label : .taint
+        let reason = candidate.intolerance ?? Self.deselection
+        let share = isEverywhere ? "all" : "some"
+        return candidate.outage(cause, ended, "\(reason), and \(share) of them end", needsConsent: isEverywhere)
+    }
+
+    /// Returns the outage of pods that stay on nodes which they no longer select.
+    private func labelOutage(of candidate: Candidate) -> Outage? {
+        let deselected = candidate.ready.filter { changes[$0.node ?? ""]?.deselects($0) == true }
+        guard !deselected.isEmpty else { return nil }
+        return candidate.outage(.label, deselected, "\(Self.deselection), and run only until kubelet restarts")
+    }
+
+    /// Returns the outage of evicted pods that no node can take.
+    private func strandedOutage(of candidate: Candidate, stranded: [PodObservation]) -> Outage {
+        if let intolerance = candidate.intolerance {
+            return candidate.outage(.taint, stranded, "\(intolerance), and no other node can take them", needsConsent: true)
+        }
+        if plan.isDeferred(by: .hostInUse) {
+            return candidate.outage(.noOtherNode, stranded, "down until the host has joined again")
+        }
+        if pinned.contains(candidate.application) {
+            var outage = candidate.outage(.nowhereToGo, stranded, "the pods' template names a node that is deleted", needsConsent: true)
+            outage.remedy = "take nodeName out of its template, or keep the node with update.strategy: inPlace"
+            return outage
+        }
+
+        let volumes = stranded.map(destinations.volumes.groups)
+        let allUseMachineVolumes = volumes.allSatisfy { $0.contains(where: destinations.volumes.isOfMachine) }
+        // The user has agreed to lose those volumes, but not that the other replicas go with them.
+        let losesAllReplicas = candidate.ready.count > 1 && stranded.count == candidate.ready.count
+        let isAgreed = allUseMachineVolumes && !losesAllReplicas
+        let isIdle = leavesNoWorker && candidate.application.namespace == Validation.systemNamespace
+        let usesVolumes = volumes.contains { !$0.isEmpty }
+        let task = usesVolumes ? "mount the pods' volumes" : "take the pods"
+        return candidate.outage(.nowhereToGo, stranded, "no remaining node can \(task)", needsConsent: !isAgreed && !isIdle)
+    }
+
+    /// Returns the outage of an application whose pods all end up on one node, which is then drained too.
+    /// - Parameter choices: the destinations of each evicted pod.
+    private func onlyNodeOutage(of candidate: Candidate, evicted: [PodObservation], choices: [Destinations.Choice]) -> Outage? {
+        guard evicted.count == candidate.ready.count else { return nil }
+        guard case .only(let node, let isAvoidable) = choices[0], let turn = drains[node] else { return nil }
+        guard choices.allSatisfy({ $0 == choices[0] }) else { return nil }
+        let isDrainedLast = evicted.allSatisfy { (drains[$0.node ?? ""] ?? 0) <= turn }
+        guard isDrainedLast else { return nil }
+
+        let reason = isAvoidable ? "the other nodes are cordoned or not ready" : "no other node can take the pods"
+        let needsConsent = isAvoidable && candidate.ready.count > 1 && drain.isForced != true
+        var outage = candidate.outage(
+            .noOtherNode, evicted, "down while \(node) is out of service, because \(reason)", needsConsent: needsConsent)
+        outage.nodes = [node]
+        return outage
+    }
+
+    /// Returns the outage of an application whose pods the guard would hold back.
+    private func blockedOutage(of candidate: Candidate, evicted: [PodObservation]) -> Outage? {
+        guard !candidate.isWaived, drain.isForced != true else { return nil }
+        let application = candidate.application
+
+        if !degraded.contains(application), let blocker = blocker(of: application, ready: candidate.ready, evicted: evicted) {
             // A pod that is replaced or still starting may become ready in time.
-            let isCertain = unready[application]?.allSatisfy { $0.crash != nil && drains[$0.node ?? ""] == nil } == true
-            var found = outage(
-                .blocked, ended, "a drain gets stuck unless more pods become ready, because \(blocker)", needsConsent: isCertain)
-            found.remedy = "fix the pods, or annotate the application with \(Application.exemptionAnnotation)=true if they are standbys"
-            return found
+            let isCertain = unready[application]?.allSatisfy { $0.crash != nil && !isDrained($0) } == true
+            let explanation = "a drain gets stuck unless more pods become ready, because \(blocker)"
+            var outage = candidate.outage(.blocked, evicted, explanation, needsConsent: isCertain)
+            outage.remedy = "fix the pods, or annotate the application with \(Application.exemptionAnnotation)=true if they are standbys"
+            return outage
         }
-        if !isWaived, drain.isForced != true, let pod = lostPod(of: application, ready: all.count) {
-            let explanation = "a drain gets stuck for as long as \(pod.name) is on \(pod.node ?? ""), which is down"
-            var found = outage(.blocked, ended, explanation)
-            found.remedy = "repair or replace that machine first"
-            return found
-        }
-        guard all.count == 1, isWaived || !degraded.contains(application) else { return nil }
-        return obstacle.map { singlePods.outage(of: application, pod: all[0], because: $0) }
+
+        guard let pod = lostPod(of: application, ready: candidate.ready.count) else { return nil }
+        let explanation = "a drain gets stuck for as long as \(pod.name) is on \(pod.node ?? ""), which is down"
+        var outage = candidate.outage(.blocked, evicted, explanation)
+        outage.remedy = "repair or replace that machine first"
+        return outage
     }
 
     /// Returns why the guard would evict none of these pods while the application stays as it is.
@@ -203,12 +279,14 @@ public struct OutageForecast {
         if let lower = evicted.lazy.compactMap({ needs.member(holdingUp: $0, among: others) }).first {
             return "\(counts), and no member after \(lower.name) would be created again"
         }
-        if let newest = needs.unreadyNewest(among: ready + others), newest.waiting != nil || newest.crash != nil,
-            newest.predictsFailure(of: evicted)
-        {
-            return "\(counts), and its new pods don't start"
+        if let newest = needs.unreadyNewest(among: ready + others) {
+            let failsToStart = newest.waiting != nil || newest.crash != nil
+            if failsToStart, newest.predictsFailure(of: evicted) {
+                return "\(counts), and its new pods don't start"
+            }
         }
-        return ready.count > needs.minimum(usual: ready.count) ? nil : "\(counts), and it can't spare another"
+        let canSpareOne = ready.count > needs.minimum(usual: ready.count)
+        return canSpareOne ? nil : "\(counts), and it can't spare another"
     }
 
     /// Returns a StatefulSet's member on a dead node, if the guard would wait for it. Other controllers replace such a pod by themselves.
@@ -222,26 +300,48 @@ public struct OutageForecast {
         let podsByNode = Dictionary(grouping: pods) { $0.node ?? "" }
         var rejected: [Application: (pods: [PodObservation], explanation: String)] = [:]
         for name in plan.targets(of: .installContent).sorted() where drains[name] == nil {
-            guard let machine = state.machines[name], let node = nodes[name],
-                let rejection = KubeletAdmission(of: machine.design, in: spec).rejection(among: podsByNode[name] ?? [], on: node)
-            else { continue }
+            guard let machine = state.machines[name], let node = nodes[name] else { continue }
+            let admission = KubeletAdmission(of: machine.design, in: spec)
+            guard let rejection = admission.rejection(among: podsByNode[name] ?? [], on: node) else { continue }
             for pod in rejection.pods {
                 let owner = pod.application ?? Application(namespace: pod.namespace, kind: "Pod", name: pod.name, apiVersion: "v1")
                 rejected[owner, default: ([], "kubelet on \(name) would reject pods, because \(rejection.reason)")].pods.append(pod)
             }
         }
-        return rejected.map { Outage($0.key, .limit, pods: $0.value.pods, $0.value.explanation, needsConsent: drain.skipsPodWait != true) }
+        return rejected.map { owner, rejection in
+            Outage(owner, .limit, pods: rejection.pods, rejection.explanation, needsConsent: drain.skipsPodWait != true)
+        }
     }
 }
 
 extension ForecastInput {
+    fileprivate var leavesNoWorker: Bool {
+        if plan.newMachines.contains(where: { $0.role == .worker }) {
+            return false
+        }
+        let deleted = plan.targets(of: .deleteMachine)
+        return !state.machines.values.contains { $0.role == .worker && !deleted.contains($0.name) }
+    }
+
+    /// Returns the pods on nodes that are down, and that their applications still wait for.
+    /// - Parameter unlisted: the nodes that the plan deletes.
+    fileprivate func podsStuck(outside workingNodes: [String: NodeObservation], unlisted: Set<String>) -> [PodObservation] {
+        (seen.cluster.workload?.pods ?? []).filter { pod in
+            guard let node = pod.node, workingNodes[node] == nil, !pod.isFinished else { return false }
+            // A forced drain stops waiting for a pod whose node stays.
+            guard drain.isForced != true || unlisted.contains(node) else { return false }
+            // Only a StatefulSet has yet to replace a pod that is terminating.
+            return !pod.isEnding || pod.controller?.kind == "StatefulSet"
+        }
+    }
+
     /// The applications whose pods all use one moved volume. They needn't be ready, because an interrupted move may have stopped them.
     fileprivate var sharedVolumeOutages: [Outage] {
         guard let moves = plan.volumeMoves else { return [] }
         return pods.byApplication.compactMap { application, pods in
-            guard pods.count > 1, let move = moves.first(where: { move in pods.allSatisfy { $0.uses(anyOf: move.claims) } }) else {
-                return nil
-            }
+            guard pods.count > 1 else { return nil }
+            let sharedMove = moves.first { move in pods.allSatisfy { $0.uses(anyOf: move.claims) } }
+            guard let move = sharedMove else { return nil }
             var outage = Outage(
                 application, .noOtherNode, pods: pods, "down while the volume that its pods share is moved", needsConsent: false)
             outage.nodes = [move.from]
@@ -274,8 +374,8 @@ extension Plan {
     public var mayEndPods: Bool {
         let created = targets(of: .createMachine)
         return steps.contains { step in
-            !created.contains(step.machineName)
-                && (step.terminatesPods || [.drainNode, .installContent, .admitNode].contains(step.action.name))
+            guard !created.contains(step.machineName) else { return false }
+            return step.terminatesPods || [.drainNode, .installContent, .admitNode].contains(step.action.name)
         }
     }
 }
@@ -301,7 +401,7 @@ extension DrainOverrides {
     /// Returns whether these options or the spec allow the loss of an object's data.
     public func allows(_ consent: Plan.Consent, for title: String, in spec: ClusterSpec) -> Bool {
         // Deleting a CRD deletes its objects anyway.
-        consents.contains(consent) || consent == .deleteCustomObjects && deletesManifestData == true
-            || spec.allowDataLoss?.contains(title) == true
+        let isImplied = consent == .deleteCustomObjects && deletesManifestData == true
+        return consents.contains(consent) || isImplied || spec.allowDataLoss?.contains(title) == true
     }
 }

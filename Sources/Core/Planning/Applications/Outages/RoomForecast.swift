@@ -4,6 +4,8 @@ import ClusterModel
 struct RoomForecast {
     /// A proof reads all pods, and one is enough to refuse.
     private static let proofLimit = 20
+    /// The numbers of machines to add for each drain, tried in turn until one is enough.
+    private static let growthFactors = [1, 4, 16]
 
     private let input: ForecastInput
     private let destinations: Destinations
@@ -23,42 +25,70 @@ struct RoomForecast {
     var outages: [Outage] {
         let broken = input.seen.machines(of: input.state, where: \.isBroken)
         let isRepair = layout.turns.allSatisfy { broken.contains(layout.nodes[$0.drained].place) }
-        let changed = Set(layout.turns.compactMap { layout.nodes[$0.drained].machine?.pool })
+        let needsConsent = !isRepair && input.drain.skipsPodWait != true
+        let drainedPools = Set(layout.turns.compactMap { layout.nodes[$0.drained].machine?.pool })
+
+        // Each remedy takes several rehearsals, so it is worked out once for each pool.
         var remedies: [String: Advice?] = [:]
         func remedy(for pod: Int) -> Advice? {
             let pools = layout.destinations(of: pod).compactMap { layout.nodes[$0].machine?.pool }
-            guard let pool = pools.first(where: changed.contains) ?? pools.first else { return nil }
-            if let known = remedies[pool] { return known }
-            let command: Advice? = smallestCount(of: pool).map {
-                // A spec from a file would overwrite what `set` stores.
-                input.spec.pools == input.state.desired.spec.pools
-                    ? "make room with: \(slipway: "set cluster \(input.state.name) pools.\(pool).count=\($0)")"
-                    : "make room with count: \($0) for pool \(pool) in the spec"
+            guard let pool = pools.first(where: drainedPools.contains) ?? pools.first else { return nil }
+            if let known = remedies[pool] {
+                return known
             }
-            remedies[pool] = .some(command)
-            return command
+            let advice = adviceToGrow(pool)
+            remedies[pool] = .some(advice)
+            return advice
         }
+
+        var outages = pendingOutages(needConsent: needsConsent, remedy: remedy)
+        outages += heldOutages(remedy: remedy)
+        outages += crowdedDaemons(needConsent: needsConsent)
+        outages += placeholders
+        let withoutRoom = outages.filter { $0.cause == .noRoom }.map(\.application)
+        outages += preemptions(except: ignored.union(withoutRoom))
+        return outages
+    }
+
+    /// Returns the outages of pods that find no node. Only a proven shortage that nothing else may end needs the consent.
+    private func pendingOutages(needConsent: Bool, remedy: (_ pod: Int) -> Advice?) -> [Outage] {
         var outages: [Outage] = []
         for (application, (pod, obstacle)) in findings.pending.sorted(by: { $0.key < $1.key }) {
             let shortage = outages.count < Self.proofLimit ? RoomShortage(around: pod, in: layout) : nil
-            var outage = Outage(
-                application, .noRoom, pods: [layout.pods[pod]],
-                shortage.map { explanation(of: $0, pod: pod) } ?? "pods may stay pending and stop the command, because \(obstacle.reason)",
-                needsConsent: shortage.map { !mayGrow(outOf: $0, pod: pod) } == true && !isRepair && input.drain.skipsPodWait != true)
+            let reason: String
+            let isCertain: Bool
+            if let shortage {
+                reason = explanation(of: shortage, pod: pod)
+                isCertain = !mayGrow(outOf: shortage, pod: pod)
+            } else {
+                reason = "pods may stay pending and stop the command, because \(obstacle.reason)"
+                isCertain = false
+            }
+
+            var outage = Outage(application, .noRoom, pods: [layout.pods[pod]], reason, needsConsent: isCertain && needConsent)
             if case .size = shortage {
                 outage.remedy = Self.largerType
             } else {
-                outage.remedy = remedy(for: pod)
+                outage.remedy = remedy(pod)
             }
             outages.append(outage)
         }
+        return outages
+    }
+
+    private func heldOutages(remedy: (_ pod: Int) -> Advice?) -> [Outage] {
+        var outages: [Outage] = []
         for (application, pod) in findings.held.sorted(by: { $0.key < $1.key }) where findings.pending[application] == nil {
             let explanation = "a drain may get stuck, because the pods have to move in turn and no other node can take them meanwhile"
-            outages.append(Outage(application, .blocked, pods: [layout.pods[pod]], explanation, needsConsent: false))
-            outages[outages.count - 1].remedy = remedy(for: pod)
+            var outage = Outage(application, .blocked, pods: [layout.pods[pod]], explanation, needsConsent: false)
+            outage.remedy = remedy(pod)
+            outages.append(outage)
         }
-        outages += crowdedDaemons(needConsent: !isRepair && input.drain.skipsPodWait != true) + placeholders
-        let named = ignored.union(outages.filter { $0.cause == .noRoom }.map(\.application))
+        return outages
+    }
+
+    private func preemptions(except named: Set<Application>) -> [Outage] {
+        var outages: [Outage] = []
         for (application, (pod, other)) in findings.preempted where !named.contains(application) {
             let name = layout.pods[other].application?.description ?? layout.pods[other].title
             let explanation = "may be down for a while, because \(name) has a higher priority and needs the room"
@@ -67,21 +97,32 @@ struct RoomForecast {
         return outages
     }
 
+    private func adviceToGrow(_ pool: String) -> Advice? {
+        guard let count = smallestCount(of: pool) else { return nil }
+        // A spec from a file would overwrite what `set` stores.
+        guard input.spec.pools == input.state.desired.spec.pools else {
+            return "make room with count: \(count) for pool \(pool) in the spec"
+        }
+        return "make room with: \(slipway: "set cluster \(input.state.name) pools.\(pool).count=\(count)")"
+    }
+
     /// The DaemonSets that don't fit on a new or resized node, even without other pods. Those with the lowest priority stay out.
     private func crowdedDaemons(needConsent: Bool) -> [Outage] {
         let daemons = layout.arrivingDaemons.filter { layout.pods[$0].isServing && !input.isExempt(layout.pods[$0]) }
+        let daemonsByNode = Dictionary(grouping: daemons) { layout.places[$0] }.sorted { ($0.key ?? 0) < ($1.key ?? 0) }
+
         var found: [Application: Outage] = [:]
-        for case (let node?, let numbers) in Dictionary(grouping: daemons, by: { layout.places[$0] }).sorted(by: {
-            $0.key ?? 0 < $1.key ?? 0
-        }) {
+        for case (let node?, let numbers) in daemonsByNode {
             guard var left = layout.nodes[node].model.allocatable, let type = layout.nodes[node].machine?.instanceType else { continue }
-            for pod in numbers.map({ layout.pods[$0] }).sorted(by: { $0.priority > $1.priority }) {
+            let byPriority = numbers.map { layout.pods[$0] }.sorted { $0.priority > $1.priority }
+            for pod in byPriority {
                 if left.multiples(of: pod.requests) > 0 {
                     left = left - pod.requests
                 } else if let application = pod.application, found[application] == nil {
-                    found[application] = Outage(
-                        application, .noRoom, pods: [pod], Self.tooSmall(type, for: pod, room: left), needsConsent: needConsent)
-                    found[application]?.remedy = Self.largerType
+                    let explanation = Self.tooSmall(type, for: pod, room: left)
+                    var outage = Outage(application, .noRoom, pods: [pod], explanation, needsConsent: needConsent)
+                    outage.remedy = Self.largerType
+                    found[application] = outage
                 }
             }
         }
@@ -91,7 +132,8 @@ struct RoomForecast {
     /// The rehearsal leaves these pods out, and the guard lets them stay pending.
     private var placeholders: [Outage] {
         let drained = input.plan.targets(of: .drainNode)
-        return input.pods.filter { $0.isPlaceholder && $0.isMovable && drained.contains($0.node ?? "") }.guarded.map { application, pods in
+        let evicted = input.pods.filter { $0.isPlaceholder && $0.isMovable && drained.contains($0.node ?? "") }
+        return evicted.guarded.map { application, pods in
             Outage(
                 application, .preempted, pods: pods, "may stay down, because no room is kept for a negative priority", needsConsent: false)
         }
@@ -105,40 +147,55 @@ struct RoomForecast {
 
     private static func comparing(_ requested: ComputeResources, with room: ComputeResources) -> String {
         let amounts =
-            requested.memory > room.memory
-            ? "\(requested.memory >> 20) MiB of memory; \(room.memory >> 20) MiB" : "\(requested.milliCPUs)m of CPU; \(room.milliCPUs)m"
+            if requested.memory > room.memory {
+                "\(requested.memory >> 20) MiB of memory; \(room.memory >> 20) MiB"
+            } else {
+                "\(requested.milliCPUs)m of CPU; \(room.milliCPUs)m"
+            }
         return "\(amounts) are left beside the system and DaemonSets"
     }
 
     private func explanation(of shortage: RoomShortage, pod: Int) -> String {
         switch shortage {
         case .size(let room):
-            let types = Set(
-                layout.destinations(of: pod).compactMap { layout.nodes[$0].machine }.map { $0.host == nil ? $0.instanceType : nil })
-            let subject: String? = types.count == 1 ? types.first ?? nil : nil
-            return Self.tooSmall(subject ?? "every remaining node", for: layout.pods[pod], room: room)
+            let subject = onlyInstanceType(for: pod) ?? "every remaining node"
+            return Self.tooSmall(subject, for: layout.pods[pod], room: room)
         case .places(let needed, let available): return "the remaining nodes can take only \(available) of \(needed) such pods"
         case .total(let requested, let available):
             return "the pods that need the remaining nodes request \(Self.comparing(requested, with: available))"
         }
     }
 
+    /// Returns the instance type that all of the pod's destinations have, or nil if they differ or one is an existing host.
+    private func onlyInstanceType(for pod: Int) -> String? {
+        let machines = layout.destinations(of: pod).compactMap { layout.nodes[$0].machine }
+        guard machines.allSatisfy({ $0.host == nil }) else { return nil }
+        let types = Set(machines.map(\.instanceType))
+        return types.count == 1 ? types.first : nil
+    }
+
     /// Returns whether nodes that the plan doesn't know may end the shortage.
     private func mayGrow(outOf shortage: RoomShortage, pod: Int) -> Bool {
+        guard !input.plan.isDeferred else { return true }
         let counts = Dictionary(destinations.nodes.map { ($0.machine?.pool, 1) }, uniquingKeysWith: +)
-        let allowed = Set(layout.destinations(of: pod).map { layout.nodes[$0].machine?.pool })
-        return input.plan.isDeferred
-            || input.spec.pools.contains { pool in
-                guard let count = counts[pool.name] else { return pool.scales }
-                let needsMore = if case .size = shortage { false } else { true }
-                return allowed.contains(pool.name) && (pool.instanceTypes.count > 1 || needsMore && count < pool.maximum ?? 0)
-            }
+        let allowedPools = Set(layout.destinations(of: pod).map { layout.nodes[$0].machine?.pool })
+        let needsMoreNodes = if case .size = shortage { false } else { true }
+
+        return input.spec.pools.contains { pool in
+            guard let count = counts[pool.name] else { return pool.scales }
+            guard allowedPools.contains(pool.name) else { return false }
+            let hasOtherTypes = pool.instanceTypes.count > 1
+            let canScaleUp = count < (pool.maximum ?? 0)
+            return hasOtherTypes || (needsMoreNodes && canScaleUp)
+        }
     }
 
     /// Returns the smallest count of the pool with which no rehearsal gets stuck.
     private func smallestCount(of pool: String) -> Int? {
         guard let spec = input.spec.pools.first(where: { $0.name == pool }), spec.hosts == nil, !spec.scales else { return nil }
         let members = destinations.nodes.filter { $0.machine?.pool == pool && $0.machine?.instanceType == spec.instanceType }
+        guard !members.isEmpty else { return nil }
+
         func fits(adding count: Int) -> Bool {
             var larger = destinations
             larger.nodes += (0..<count).map { number in
@@ -150,13 +207,20 @@ struct RoomForecast {
                 node.model.labels[Destinations.hostnameLabel] = node.place
                 return node
             }
-            return DrainRehearsal.findings(in: RollLayout(input, destinations: larger, ignoring: ignored), input: input).stuckCount == 0
+            let layout = RollLayout(input, destinations: larger, ignoring: ignored)
+            return DrainRehearsal.findings(in: layout, input: input).stuckCount == 0
         }
-        guard !members.isEmpty, var enough = [1, 4, 16].map({ $0 * layout.turns.count }).first(where: fits) else { return nil }
+
+        let upperBounds = Self.growthFactors.map { $0 * layout.turns.count }
+        guard var enough = upperBounds.first(where: fits) else { return nil }
         var tooFew = 0
         while enough - tooFew > 1 {
             let middle = (tooFew + enough) / 2
-            if fits(adding: middle) { enough = middle } else { tooFew = middle }
+            if fits(adding: middle) {
+                enough = middle
+            } else {
+                tooFew = middle
+            }
         }
         return spec.count + enough
     }

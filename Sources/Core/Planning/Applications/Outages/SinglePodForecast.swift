@@ -10,14 +10,16 @@ struct SinglePodForecast {
     init(_ input: ForecastInput) {
         self.input = input
         workingNodes = input.seen.machines(where: \.isWorking).union(input.returning)
-        budgets = Dictionary(
-            grouping: (input.seen.cluster.workload?.budgets ?? []).filter { $0.forbidsReplacement == true }, by: \.namespace)
+        let forbidding = (input.seen.cluster.workload?.budgets ?? []).filter { $0.forbidsReplacement == true }
+        budgets = Dictionary(grouping: forbidding, by: \.namespace)
     }
 
     /// Returns nil if a new pod starts first, provided that a node can take it.
     /// - Parameter unready: the application's other pods.
     func obstacle(toReplacing pod: PodObservation, of application: Application, unready: [PodObservation]) -> RolloutPolicy.Obstacle? {
-        if let reason = reasonToOnlyEvict(pod) { return reason }
+        if let reason = reasonToOnlyEvict(pod) {
+            return reason
+        }
         guard let policy = input.policies[application] else { return .kind }
         if let obstacle = policy.obstacle(toReplacing: pod, among: [pod] + unready, budgets: budgets[pod.namespace] ?? []) {
             return obstacle
@@ -27,10 +29,13 @@ struct SinglePodForecast {
     }
 
     func outage(of application: Application, pod: PodObservation, because obstacle: RolloutPolicy.Obstacle) -> Outage {
-        var explanation = "down until the only ready pod has been replaced, because \(obstacle.rawValue)"
-        if obstacle == .budget { explanation = "holds up the drain, because \(obstacle.rawValue), and is down if it is evicted" }
-        // A quota is likely to reject the pod that pulls them.
-        if obstacle != .quota, reasonToOnlyEvict(pod) == nil, input.needs[application]?.wanted ?? 1 == 1, uses(\.pullFirst, for: pod) {
+        var explanation =
+            if obstacle == .budget {
+                "holds up the drain, because \(obstacle.rawValue), and is down if it is evicted"
+            } else {
+                "down until the only ready pod has been replaced, because \(obstacle.rawValue)"
+            }
+        if pullsImagesFirst(for: pod, of: application, despite: obstacle) {
             explanation += "; the images are pulled first"
         }
         var outage = Outage(application, .singleReplica, pods: [pod], explanation, needsConsent: false)
@@ -38,9 +43,20 @@ struct SinglePodForecast {
         return outage
     }
 
+    private func pullsImagesFirst(for pod: PodObservation, of application: Application, despite obstacle: RolloutPolicy.Obstacle) -> Bool {
+        // A quota is likely to reject the pod that pulls them.
+        guard obstacle != .quota, reasonToOnlyEvict(pod) == nil else { return false }
+        let wanted = input.needs[application]?.wanted ?? 1
+        return wanted == 1 && uses(\.pullFirst, for: pod)
+    }
+
     private func reasonToOnlyEvict(_ pod: PodObservation) -> RolloutPolicy.Obstacle? {
-        if input.drain.skipsPodWait == true || input.isExempt(pod) { return .waived }
-        if input.drain.onlyEvicts == true { return .earlierPlan }
+        if input.drain.skipsPodWait == true || input.isExempt(pod) {
+            return .waived
+        }
+        if input.drain.onlyEvicts == true {
+            return .earlierPlan
+        }
         return workingNodes.contains(pod.node ?? "") ? nil : .repair
     }
 
