@@ -8,9 +8,12 @@ extension ClusterSession {
         guard traits.hasAccounts else { return traits.title }
         var account = state?.account
         // A failure here would only hide the better error of the calls that follow.
-        if account == nil { account = try? await cloud.checks.account() }
-        return ([traits.title, account?.replacing("\(traits.title) ", with: ""), region] as [String?]).compactMap(\.self)
-            .joined(separator: ", ")
+        if account == nil {
+            account = try? await cloud.checks.account()
+        }
+        let accountName = account?.replacing("\(traits.title) ", with: "")
+        let parts: [String?] = [traits.title, accountName, region]
+        return parts.compactMap(\.self).joined(separator: ", ")
     }
 }
 

@@ -7,12 +7,18 @@ extension ClusterSession {
     /// - Parameter appliesSpec: whether to check what the spec newly asks of the catalog, too, and to warn about what it is losing.
     func preflight(_ desired: Cluster, from state: ClusterState, appliesSpec: Bool, isPreview: Bool) async throws {
         let traits = cloud.provider.traits
-        guard traits.runsChecks(isPreview: isPreview) || (traits.usesExistingHosts && !state.machines.isEmpty) else { return }
+        let hasExistingHosts = traits.usesExistingHosts && !state.machines.isEmpty
+        guard traits.runsChecks(isPreview: isPreview) || hasExistingHosts else { return }
+
         let sized = desired.sized(by: state)
         guard appliesSpec else { return try await cloud.checks.checkSetup(for: sized) }
-        let shortages = try await cloud.preflight(sized, existing: try await context.existingKinds(of: state))
+        let existing = try await context.existingKinds(of: state)
+        let shortages = try await cloud.preflight(sized, existing: existing)
         // Stock changes within minutes, so it only matters to a plan that needs it.
-        for warning in shortages.filter({ $0.degree != .soldOut }).warnings { context.say("warning: \(warning)") }
+        let lasting = shortages.filter { $0.degree != .soldOut }
+        for warning in lasting.warnings {
+            context.say("warning: \(warning)")
+        }
     }
 }
 
@@ -22,7 +28,8 @@ extension OperationContext {
         let created = state.machines.values.filter { $0.providerID != nil }
         guard !created.isEmpty else { return [] }
         let applied = try await AppliedSpec.read(for: state, in: store).cluster
-        return Set(applied.spec.machineKinds + created.map { MachineKind($0.instanceType, in: $0.zone, image: $0.make?.image) })
+        let createdKinds = created.map { MachineKind($0.instanceType, in: $0.zone, image: $0.make?.image) }
+        return Set(applied.spec.machineKinds + createdKinds)
     }
 }
 

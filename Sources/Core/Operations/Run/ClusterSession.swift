@@ -27,23 +27,29 @@ struct ClusterSession: Sendable {
         self.context = context
         self.session = session
         notices = ProgressOnChange { context.say(Advice(text: $0)) }
+
         var infrastructure = try context.infrastructure(place).behind(Fence(session, interrupt: context.interrupt))
         let images = LoadedImages(ImageStore(session.cluster, in: context.store)) { await session.state?.desired.spec.images ?? [] }
         infrastructure.assets = { [assets = infrastructure.assets] in SourceWithImages(base: try assets($0, $1), images: images) }
-        clients = ClusterClients(
-            infrastructure,
-            secretsCache: SecretsCache(
-                load: { try await session.secrets() },
-                save: { context.reportIfCreated(try await session.saveSecrets($0)) }), run: context.run)
+
+        let secretsCache = SecretsCache(
+            load: { try await session.secrets() },
+            save: { context.reportIfCreated(try await session.saveSecrets($0)) })
+        clients = ClusterClients(infrastructure, secretsCache: secretsCache, run: context.run)
     }
 
-    func observe() async throws -> Observation { try await addingWorkload(to: try await observeWithoutWorkload()) }
+    func observe() async throws -> Observation {
+        let seen = try await observeWithoutWorkload()
+        return try await addingWorkload(to: seen)
+    }
 
     func observeWithoutWorkload() async throws -> Observation {
         let state = try await session.known()
         let observation = try await clients.observe(state, .dnsPlacement)
         // Say this before any plan or refusal, since those can only treat the API as down.
-        if let blocked = observation.cluster.blockedAPI { notices.report("\(blocked.cause); \(blocked.remedy.text)") }
+        if let blocked = observation.cluster.blockedAPI {
+            notices.report("\(blocked.cause); \(blocked.remedy.text)")
+        }
         try await admit(state, seen: observation)
         return observation
     }

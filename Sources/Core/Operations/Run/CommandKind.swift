@@ -136,7 +136,12 @@ enum CommandKind: Equatable {
     }
 
     /// Whether the cloud's preflight checks run first. They don't matter to commands that create nothing.
-    var checksCloud: Bool { ![.create(isNew: true), .patch, .stop, .delete, .cleanHost, .keeper(.shrink)].contains(self) }
+    var checksCloud: Bool {
+        switch self {
+        case .create(isNew: true), .patch, .stop, .delete, .cleanHost, .keeper(.shrink): false
+        default: true
+        }
+    }
 
     /// The digest of the saved plan that the command applies.
     var planDigest: String? {
@@ -147,10 +152,21 @@ enum CommandKind: Equatable {
     }
 
     /// Whether the steps themselves were reviewed, so that they are never planned again.
-    var hasFixedSteps: Bool { if case .apply = self { true } else { false } }
+    var hasFixedSteps: Bool {
+        switch self {
+        case .apply: true
+        default: false
+        }
+    }
 
     /// Whether every machine of the cluster, a pool or a role is replaced, whether or not it differs from the spec.
-    var rollsAll: Bool { if case .roll(let selection) = self { selection.isForced } else { self == .rotateMachines } }
+    var rollsAll: Bool {
+        switch self {
+        case .roll(let selection): selection.isForced
+        case .rotateMachines: true
+        default: false
+        }
+    }
 
     /// The command that accepts the flags which allow the loss of pods, or nil if this one accepts them itself.
     func commandAcceptingLosses(on cluster: String) -> ShellCommand? {

@@ -13,6 +13,9 @@ struct FailureCleanup {
     /// The state before the command.
     let initial: ClusterState
 
+    /// The most plans that starting the machines may take. A bastion, then etcd, then the API: each reveals more.
+    private static let startStageLimit = 4
+
     private var plan: Plan { failed.plan }
 
     /// Starts the machines that the plan has left off, and makes the nodes that it has left marked schedulable again.
@@ -21,11 +24,16 @@ struct FailureCleanup {
         guard !open.context.interrupt.isRequested else { return }
         // A plan that resumes a resize drains nothing, but its machine is still cordoned.
         let wasResizing = await startMachines()
-        guard !open.context.interrupt.isRequested, wasResizing || !plan.targets(of: .drainNode).isEmpty else { return }
+        let mayHaveCordons = wasResizing || !plan.targets(of: .drainNode).isEmpty
+        guard !open.context.interrupt.isRequested, mayHaveCordons else { return }
+
         // Otherwise the machine's release would keep the spec from going back to the one that works.
         let removes = removesMachines || report.errors.contains(where: \.isIncompatibleRelease)
         do {
-            let cleanup = try await planned { input in Planner.giveUp(input, made: removes ? plan.neverServed(report, input) : []) }
+            let cleanup = try await planned { input in
+                let unwanted = removes ? plan.neverServed(report, input) : []
+                return Planner.giveUp(input, made: unwanted)
+            }
             guard !cleanup.plan.isEmpty else { return }
             var event = RunEvent(
                 time: open.context.run.now(), elapsed: 0, kind: .message, message: "cleaning up nodes after the failed run")
@@ -47,17 +55,19 @@ struct FailureCleanup {
         let known = (try? await open.session.known()) ?? initial
         let resumed = plan.targets(of: .startMachine).filter { known.machines[$0]?.formerInstanceType != nil }
         let off = plan.targets(of: .resizeMachine).union(resumed).filter { name in
-            (isDone(.stopMachine, on: name) || broken.contains(name)) && !isDone(.startMachine, on: name)
+            let mayHaveStopped = isDone(.stopMachine, on: name) || broken.contains(name)
+            return mayHaveStopped && !isDone(.startMachine, on: name)
         }
         guard !off.isEmpty else { return false }
-        let former = (failed.seen?.cloud.machines ?? []).filter { off.contains($0.name) && broken.contains($0.name) }
-        let types = former.keyed(by: \.name).mapValues { known.machines[$0.name]?.formerInstanceType ?? $0.instanceType }
+
+        let unstartable = (failed.seen?.cloud.machines ?? []).filter { off.contains($0.name) && broken.contains($0.name) }
+        let formerTypes = unstartable.keyed(by: \.name).mapValues { known.machines[$0.name]?.formerInstanceType ?? $0.instanceType }
         let names = off.sorted().joined(separator: ", ")
         open.context.say("the resize failed: starting \(names) again")
         do {
-            try await apply(planned { Planner.undoResizes($0, to: types) }, as: "undo", permissions: .rollMachines)
-            // A bastion, then etcd, then the API: each reveals more.
-            for _ in 1...4 {
+            let undo = try await planned { Planner.undoResizes($0, to: formerTypes) }
+            try await apply(undo, as: "undo", permissions: .rollMachines)
+            for _ in 1...Self.startStageLimit {
                 let start = try await planned { try Planner.start($0) }
                 try await apply(start, as: "start", permissions: [])
                 guard start.plan.isDeferred else { break }
@@ -70,7 +80,8 @@ struct FailureCleanup {
     }
 
     private func planned(by make: (PlanningInput) throws -> Plan) async throws -> Planned {
-        let planner = StagePlanner(open: open, initial: initial, desired: try await open.session.known().desired)
+        let desired = try await open.session.known().desired
+        let planner = StagePlanner(open: open, initial: initial, desired: desired)
         return try await planner.annotating(planner.plan(make))
     }
 
@@ -96,7 +107,8 @@ extension Plan {
         }
         // The step may have failed after it made the node schedulable.
         let admitted = input.observation.cluster.nodes.filter(\.isServing).map(\.name)
-        return Set(begun.map(\.address.name)).subtracting(admitted).sorted().filter {
+        let notServing = Set(begun.map(\.address.name)).subtracting(admitted)
+        return notServing.sorted().filter {
             report.outcomes[Step.id(Address(.node, $0), .admitNode)] == nil
         }
     }
@@ -106,7 +118,9 @@ extension Observation {
     /// The observation without cordons and backup ages, which say nothing about whether machines are serving.
     var ignoringCordonsAndBackups: Observation {
         var copy = self
-        for index in copy.cluster.nodes.indices { copy.cluster.nodes[index].unschedulable = false }
+        for index in copy.cluster.nodes.indices {
+            copy.cluster.nodes[index].unschedulable = false
+        }
         copy.hosts = hosts.mapValues { host in
             guard case .reached(var facts) = host else { return host }
             facts.backupAge = nil

@@ -9,11 +9,17 @@ public struct MachineTotals: Sendable, Equatable {
     public init() {}
 
     init(from before: ClusterState, to after: ClusterState) {
-        let old = before.machines.values.filter { $0.providerID != nil }.keyed(by: \.name).mapValues(\.instanceType)
-        let new = after.machines.values.filter { $0.providerID != nil }.keyed(by: \.name).mapValues(\.instanceType)
+        let old = Self.instanceTypes(in: before)
+        let new = Self.instanceTypes(in: after)
         created = new.keys.filter { old[$0] == nil }.sorted()
         resized = new.keys.filter { old[$0] != nil && old[$0] != new[$0] }.sorted()
         deleted = old.keys.filter { new[$0] == nil }.sorted()
+    }
+
+    /// Returns the type of each machine that the cloud has created, by name.
+    private static func instanceTypes(in state: ClusterState) -> [String: String] {
+        let created = state.machines.values.filter { $0.providerID != nil }
+        return created.keyed(by: \.name).mapValues(\.instanceType)
     }
 
     public mutating func add(_ other: MachineTotals) {

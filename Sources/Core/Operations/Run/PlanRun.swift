@@ -60,11 +60,18 @@ extension OperationContext {
         let stored = try await locked.known()
         return try await withPlan(of: run, in: locked, yes: yes) { prepared in
             let review = prepared.review
-            if !yes, let refusal = review.findings.refusal { throw refusal }
+            if !yes, let refusal = review.findings.refusal {
+                throw refusal
+            }
+
+            let shown = prepared.shown
+            let hasNothingToShow = shown.isEmpty && shown.warnings.isEmpty && shown.forecast == nil
             // These commands say in their own words that there is nothing to do.
-            let isSilent =
-                run.command.reconciles && prepared.shown.isEmpty && prepared.shown.warnings.isEmpty && prepared.shown.forecast == nil
-            if !isSilent { preview(prepared.shown) }
+            let isSilent = run.command.reconciles && hasNothingToShow
+            if !isSilent {
+                preview(shown)
+            }
+
             var results: [OperationResult]
             if yes {
                 var running = CommandRun(
@@ -73,7 +80,9 @@ extension OperationContext {
             } else {
                 results = [try await previewResult(of: prepared, run: run, stored: stored)]
             }
-            for index in results.indices { results[index].leavesStoredChanges = prepared.target.leavesStoredChanges }
+            for index in results.indices {
+                results[index].leavesStoredChanges = prepared.target.leavesStoredChanges
+            }
             return isSilent ? [] : results
         }
     }
@@ -85,32 +94,57 @@ extension OperationContext {
         let command = run.command
         let target = try await RunTarget(of: run, in: locked, context: self)
         let state = target.state
-        var desired = target.desired
-        // A saved plan has its own component versions.
-        if command.appliesSpec, command.checksCloud, run.savedPlan == nil {
-            desired = try await readingMirrorVersions(of: desired, state: state)
-            desired = try await identifyingMovedHosts(in: desired, state: state)
-            if recovery != nil { desired = try await keepingRecoveredHosts(in: desired, state: state) }
+        let desired = try await completedSpec(of: target, for: run)
+        try await check(desired, replacing: state, for: run)
+        if yes, command.updatesAllMachines {
+            try await replaceUnusedFutureCAs(in: target.session)
         }
-        try OpenToWorld.check(desired, stored: state.desired, allowed: run.acceptedRisks.contains(.openToWorld))
-        if command.checksCloud { try checkKeeper(of: desired) }
-        if run.needsImages { try await ImageStore(state.name, in: store).check(desired, stored: state.desired) }
-        if yes, command.updatesAllMachines { try await replaceUnusedFutureCAs(in: target.session) }
+
         return try await ClusterSession.open(self, target.session, place: state.place(towards: desired)) { open in
             if command.checksCloud {
                 // A restore has to go on with whatever spec the store has.
-                try await open.preflight(desired, from: state, appliesSpec: command.appliesSpec && command != .restore, isPreview: !yes)
-                if yes { try await open.cloud.checks.prepare() }
+                let checksSpec = command.appliesSpec && command != .restore
+                try await open.preflight(desired, from: state, appliesSpec: checksSpec, isPreview: !yes)
+                if yes {
+                    try await open.cloud.checks.prepare()
+                }
             }
-            if yes { try await Admission(self).takeOverIfRecovering(try await open.session.known(), in: open.cloud) }
+            if yes {
+                let known = try await open.session.known()
+                try await Admission(self).takeOverIfRecovering(known, in: open.cloud)
+            }
+
             let prepared = try await PreparedCommand(run, towards: desired, target: target, open: open, isPreview: !yes)
             let result = try await work(prepared)
             // A run reports them itself, because its steps may resolve some.
             if !yes, command.appliesSpec {
-                try await Verification(open: open, command: command, desired: desired, drain: run.drain)
-                    .reportLastingWarnings(seen: prepared.command.first.seen)
+                let verification = Verification(open: open, command: command, desired: desired, drain: run.drain)
+                try await verification.reportLastingWarnings(seen: prepared.command.first.seen)
             }
             return result
+        }
+    }
+
+    /// Returns the target's spec with the facts that only the mirror and the hosts have.
+    private func completedSpec(of target: RunTarget, for run: PlanRun) async throws -> Cluster {
+        // A saved plan has its own component versions.
+        guard run.command.appliesSpec, run.command.checksCloud, run.savedPlan == nil else { return target.desired }
+        var desired = try await readingMirrorVersions(of: target.desired, state: target.state)
+        desired = try await identifyingMovedHosts(in: desired, state: target.state)
+        if recovery != nil {
+            desired = try await keepingRecoveredHosts(in: desired, state: target.state)
+        }
+        return desired
+    }
+
+    /// Runs the checks of the spec that come before the cluster is opened.
+    private func check(_ desired: Cluster, replacing state: ClusterState, for run: PlanRun) async throws {
+        try OpenToWorld.check(desired, stored: state.desired, allowed: run.acceptedRisks.contains(.openToWorld))
+        if run.command.checksCloud {
+            try checkKeeper(of: desired)
+        }
+        if run.needsImages {
+            try await ImageStore(state.name, in: store).check(desired, stored: state.desired)
         }
     }
 
@@ -120,14 +154,19 @@ extension OperationContext {
         var result = OperationResult(plan: prepared.shown, report: nil)
         result.missingConsents = prepared.review.findings.missingConsents
         result.objection = prepared.review.findings.firstObjection
+
         let current = stored.refreshed(by: seen.cloud)
-        var differs = current.awaitsRoll
-        if run.command.appliesSpec {
-            differs = current.showing(desired).awaitsRoll
-        } else if !differs {
-            differs = try await PendingWork(self).isUnapplied(stored)
+        let differs =
+            if run.command.appliesSpec {
+                current.showing(desired).awaitsRoll
+            } else if current.awaitsRoll {
+                true
+            } else {
+                try await PendingWork(self).isUnapplied(stored)
+            }
+        if differs {
+            result.differsFromSpec = true
         }
-        if differs { result.differsFromSpec = true }
         return result
     }
 }

@@ -13,11 +13,14 @@ struct PreparedCommand {
 
     init(_ run: PlanRun, towards desired: Cluster, target: RunTarget, open: ClusterSession, isPreview: Bool) async throws {
         self.target = target
+        let initial = try await open.session.known()
         var planner = StagePlanner(
-            open: open, initial: try await open.session.known(), desired: desired, drain: run.drain, helmTurn: run.command.helmTurn,
+            open: open, initial: initial, desired: desired, drain: run.drain, helmTurn: run.command.helmTurn,
             isReconciling: run.command.reconciles)
         var saved: SavedPlanRun?
-        if let file = run.savedPlan { saved = try await SavedPlanRun(file, planner: planner) }
+        if let file = run.savedPlan {
+            saved = try await SavedPlanRun(file, planner: planner)
+        }
         planner.protected = saved?.bounds?.protectedMachines(in: planner.initial) ?? []
         self.planner = planner
 
@@ -26,10 +29,13 @@ struct PreparedCommand {
         bounds = saved?.bounds ?? RunBounds(limits: command.limits)
         review = try await CommandReview(of: command, run: run, open: open, isPreview: isPreview)
 
-        var shown = command.shown.located(on: await open.location(of: target.state, region: desired.spec.cloud.place.region))
+        let location = await open.location(of: target.state, region: desired.spec.cloud.place.region)
+        var shown = command.shown.located(on: location)
         let notes = review.findings.notes + (shown.notes ?? [])
         shown.notes = notes.isEmpty ? nil : notes.uniqued(by: \.text)
-        if let warning = target.applied?.warning(for: command.whole.plan) { shown.warnings.append(warning) }
+        if let warning = target.applied?.warning(for: command.whole.plan) {
+            shown.warnings.append(warning)
+        }
         self.shown = shown
     }
 }

@@ -10,6 +10,10 @@ extension SlipwayError {
         error.cause += "\nalready done: \(work)"
         return error
     }
+
+    mutating func appendHint(_ advice: Advice) {
+        hint = [hint, advice].compactMap(\.self).joined(separator: "; ")
+    }
 }
 
 /// Advice that a driver can't give, because it knows neither the command nor the health of machines before the run.
@@ -19,10 +23,11 @@ extension RunFailure {
         guard let command else { return self }
         var failure = self
         for (index, error) in report.errors.enumerated() {
-            failure.report.errors[index].hint = error.hint?.parts.map { part -> Advice in
+            let parts = error.hint?.parts.map { part -> Advice in
                 guard case .consent(let consent) = part else { return Advice(parts: [part]) }
                 return "\(slipway: "\(command) \(consent.rawValue)")"
-            }.joined(separator: "")
+            }
+            failure.report.errors[index].hint = parts?.joined(separator: "")
         }
         return failure
     }
@@ -30,10 +35,15 @@ extension RunFailure {
     /// Puts a lasting loss of quorum first among a run's errors, because the steps that it fails can only report a timeout.
     /// - Parameter seen: the observation that the run was planned with.
     func addingLostQuorum(in open: ClusterSession, plannedWith seen: Observation) async -> RunFailure {
-        guard let state = await open.session.state, LeaderlessEtcd.error(in: seen, state: state) != nil,
-            (try? await open.context.run.pause(LeaderlessEtcd.electionTimeout)) != nil, let now = try? await open.clients.observe(state),
-            let error = LeaderlessEtcd.error(in: now, state: state)
-        else { return self }
+        guard let state = await open.session.state, LeaderlessEtcd.error(in: seen, state: state) != nil else { return self }
+        do {
+            try await open.context.run.pause(LeaderlessEtcd.electionTimeout)
+        } catch {
+            return self
+        }
+        guard let now = try? await open.clients.observe(state) else { return self }
+        guard let error = LeaderlessEtcd.error(in: now, state: state) else { return self }
+
         var failure = self
         failure.report.errors.insert(error, at: 0)
         return failure
@@ -41,39 +51,45 @@ extension RunFailure {
 
     /// Suggests replacing machines that were broken before the run or accept no login, because a retry may fail in the same way.
     func advisingToReplace(brokenIn seen: Observation, after plan: Plan, state: ClusterState) -> RunFailure {
-        // Without the API, as during a restore, any machine that has served may have been broken.
-        let unknown = seen.cluster.api.status == .ready ? [] : state.machines.values.filter { $0.isNew != true }
-        let broken = seen.machines(of: state) { $0.isBroken || $0.runsPods && $0.awaitsRepair }.union(unknown.map(\.name))
-            .subtracting(plan.targets(of: .deleteMachine))
+        let broken = Self.possiblyBrokenMachines(in: seen, state: state).subtracting(plan.targets(of: .deleteMachine))
         // The error of a host that is down already says how to remove it, together with any others.
         let adviseThemselves = Set(plan.steps.filter { $0.guards.contains(.hostResponds) }.map(\.machineName))
         let lockedOut = workersRejectingLogins(after: plan, state: state)
+
         var failure = self
         for (index, error) in report.errors.enumerated() {
             // A roll of one of them would fail at the others, which it has to update too.
             if lockedOut.count > 1, lockedOut.contains(error.address?.machine ?? "") {
                 let roll: Advice = "\(slipway: "rolling-update cluster \(state.name) --role worker --force --yes")"
-                let advice: Advice = "if these machines stay locked, replace all workers: \(roll)"
-                failure.report.errors[index].hint = [error.hint, advice].compactMap(\.self).joined(separator: "; ")
+                failure.report.errors[index].appendHint("if these machines stay locked, replace all workers: \(roll)")
                 continue
             }
+
             // A refusal is about other machines or about pods.
-            guard error.code != .refused, let address = error.address, [.host, .service, .node].contains(address.kind),
-                !adviseThemselves.contains(address.machine),
-                let machine = state.machines[address.machine], machine.isNode, state.etcd.isInitialised,
-                broken.contains(machine.name) || error.code == .unreachable && address.kind == .host,
-                let advice = state.replacementAdvice(for: machine), error.hint?.parts.contains(advice.parts) != true
-            else { continue }
-            failure.report.errors[index].hint = [error.hint, "if the machine stays broken, \(advice)"].compactMap(\.self).joined(
-                separator: "; ")
+            guard error.code != .refused, let address = error.address else { continue }
+            guard [.host, .service, .node].contains(address.kind), !adviseThemselves.contains(address.machine) else { continue }
+            guard let machine = state.machines[address.machine], machine.isNode, state.etcd.isInitialised else { continue }
+            let isUnreachable = error.code == .unreachable && address.kind == .host
+            guard broken.contains(machine.name) || isUnreachable else { continue }
+            guard let advice = state.replacementAdvice(for: machine), error.hint?.parts.contains(advice.parts) != true else { continue }
+            failure.report.errors[index].appendHint("if the machine stays broken, \(advice)")
         }
         return failure
+    }
+
+    private static func possiblyBrokenMachines(in seen: Observation, state: ClusterState) -> Set<String> {
+        let broken = seen.machines(of: state) { $0.isBroken || ($0.runsPods && $0.awaitsRepair) }
+        guard seen.cluster.api.status != .ready else { return broken }
+        // Without the API, as during a restore, any machine that has served may have been broken.
+        let served = state.machines.values.filter { $0.isNew != true }
+        return broken.union(served.map(\.name))
     }
 
     /// Returns the workers that responded but didn't accept the login, and that a roll would replace.
     private func workersRejectingLogins(after plan: Plan, state: ClusterState) -> Set<String> {
         let spec = state.desired.spec
         guard spec.cloud.provider.traits.createsMachines, state.etcd.isInitialised else { return [] }
+
         let unconnected = Set(plan.steps.filter { $0.action.name == .connect && report.outcomes[$0.id] == nil }.map(\.address))
         let rejecting = report.errors.filter { $0.code == .failed }.compactMap(\.address).filter(unconnected.contains)
         let replacingPools = Set(spec.pools.filter { $0.update.strategy != .inPlace }.map(\.name))

@@ -19,19 +19,27 @@ struct RunTarget {
         let applied = run.command.isNarrow ? try await AppliedSpec.read(for: stored, in: context.store) : nil
         let state = applied.map { stored.showing($0.cluster) } ?? stored
         var desired = try run.desired(state)
-        if run.command.appliesSpec { desired = try await context.versioningSecretFiles(in: desired) }
-        var next = stored.desired
-        if let amendment = run.amendment {
-            try amendment.edit(&next)
-            next = try await context.versioningSecretFiles(in: next)
-            if state.desired == stored.desired { desired = next } else { try amendment.copy(next, &desired) }
+        if run.command.appliesSpec {
+            desired = try await context.versioningSecretFiles(in: desired)
         }
-        let hidesStoredSpec: Bool = applied != nil && desired != next
+
+        var nextStored = stored.desired
+        if let amendment = run.amendment {
+            try amendment.edit(&nextStored)
+            nextStored = try await context.versioningSecretFiles(in: nextStored)
+            if state.desired == stored.desired {
+                desired = nextStored
+            } else {
+                try amendment.copy(nextStored, &desired)
+            }
+        }
+
+        let hidesStoredSpec: Bool = applied != nil && desired != nextStored
         self.session = hidesStoredSpec ? AppliedSpecSession(session, stored: stored, showing: desired) : session
         self.state = state
         self.desired = desired
         self.applied = applied
-        amended = run.amendment == nil ? nil : next
+        amended = run.amendment == nil ? nil : nextStored
         leavesStoredChanges = hidesStoredSpec && state.desired != stored.desired
     }
 }

@@ -10,31 +10,37 @@ extension StagePlanner {
     mutating func leaveFullZones(after failure: RunFailure, of plan: Plan) async throws -> Bool {
         let errors = failure.report.errors
         // A refusal or a lost lock must end the run.
-        guard !open.context.interrupt.isRequested, errors.allSatisfy({ $0.lacksCapacity || [.failed, .unreachable].contains($0.code) })
-        else {
-            return false
-        }
+        let areAllRetryable = errors.allSatisfy { $0.lacksCapacity || [.failed, .unreachable].contains($0.code) }
+        guard !open.context.interrupt.isRequested, areAllRetryable else { return false }
+
         let names = Set(errors.filter(\.lacksCapacity).compactMap { $0.address?.name })
         let refused = plan.newMachines.filter { names.contains($0.name) && $0.market == .spot }
         // A machine's recorded intent may predate its pool's `spot: false`. Its successor needs no spot capacity, so the zone isn't full.
         let onDemand = Set(desired.spec.pools.filter { !$0.spot }.map(\.name))
-        for machine in refused where !onDemand.contains(machine.pool) { fullZones[machine.pool, default: []].insert(machine.zone) }
-        let full = fullZones
-        var isAnyLeft = false
+        for machine in refused where !onDemand.contains(machine.pool) {
+            fullZones[machine.pool, default: []].insert(machine.zone)
+        }
+
+        var hasAbandonedAny = false
         for machine in refused {
-            guard let pool = desired.spec.pools.first(where: { $0.name == machine.pool }) else { continue }
-            let isExhausted = pool.isExhausted(by: full)
-            guard !isExhausted || pool.fallsBack(from: full) && machine.market == .spot else { continue }
-            let next =
-                isExhausted
-                ? "pool \(pool.name) uses on-demand machines until its next rolling update"
-                : pool.spot ? "planning a machine in another zone" : "planning an on-demand machine"
-            open.context.say("no capacity for \(machine.name) in \(machine.zone): \(next)")
-            if try await open.session.known().machines[machine.name] != nil {
+            guard let alternative = alternative(to: machine) else { continue }
+            open.context.say("no capacity for \(machine.name) in \(machine.zone): \(alternative)")
+            let state = try await open.session.known()
+            if state.machines[machine.name] != nil {
                 try await open.session.record(.machineGone(name: machine.name))
             }
-            isAnyLeft = true
+            hasAbandonedAny = true
         }
-        return isAnyLeft
+        return hasAbandonedAny
+    }
+
+    /// Describes what the next plan does instead of creating this spot machine. Returns nil if its pool has no other option.
+    private func alternative(to machine: DesiredMachine) -> String? {
+        guard let pool = desired.spec.pools.first(where: { $0.name == machine.pool }) else { return nil }
+        guard pool.isExhausted(by: fullZones) else {
+            return pool.spot ? "planning a machine in another zone" : "planning an on-demand machine"
+        }
+        guard pool.fallsBack(from: fullZones) else { return nil }
+        return "pool \(pool.name) uses on-demand machines until its next rolling update"
     }
 }

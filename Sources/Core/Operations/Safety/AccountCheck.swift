@@ -6,9 +6,11 @@ enum AccountCheck {
     ///   that the state doesn't have yet.
     /// - Throws: `.refused` if the cloud has none of the state's resources, unless this is the account in which they were last seen.
     static func check(_ state: ClusterState, seen: CloudObservation, by cloud: any Cloud, forgetting: Bool = false) async throws {
-        guard state.hasUnseenMachines(in: seen) || forgetting && state.account != nil && !seen.shows(state) else { return }
+        let mayForgetNetwork = forgetting && state.account != nil && !seen.shows(state)
+        guard state.hasUnseenMachines(in: seen) || mayForgetNetwork else { return }
         let here = try? await cloud.checks.account()
         guard state.account == nil || state.account != here else { return }
+
         let machines = state.machines.keys.sorted()
         let what =
             switch machines.count {
@@ -16,10 +18,11 @@ enum AccountCheck {
             case 1: "its machine \(machines[0])"
             default: "any of its \(machines.count) machines"
             }
+        let lastPlace =
+            state.account.map { "the cluster was last seen in \($0)" } ?? "the state does not name the place where it was created"
         throw SlipwayError(
             .refused, at: Address(.cluster, state.name), doing: forgetting ? "planning the deletion" : "looking for the cluster",
-            cause: "\(here ?? "the cloud") does not show \(what), and "
-                + (state.account.map { "the cluster was last seen in \($0)" } ?? "the state does not name the place where it was created"),
+            cause: "\(here ?? "the cloud") does not show \(what), and \(lastPlace)",
             hint: "\(cloud.provider.traits.credentialsHint); only "
                 + "if nothing of it is left anywhere: \(slipway: "delete cluster \(state.name) --yes --forget-machines")")
     }
@@ -27,7 +30,8 @@ enum AccountCheck {
     /// Returns the change that records this account, or nil if the state has it or the cluster may be in another one. A failure to identify
     /// the account doesn't block a run.
     static func change(to state: ClusterState, seen: CloudObservation, by cloud: any Cloud) async -> StateChange? {
-        guard !state.hasUnseenMachines(in: seen), let here = try? await cloud.checks.account(), here != state.account else { return nil }
+        guard !state.hasUnseenMachines(in: seen) else { return nil }
+        guard let here = try? await cloud.checks.account(), here != state.account else { return nil }
         return .account(here)
     }
 }
@@ -36,7 +40,12 @@ extension Cloud {
     /// Observes a stored cluster. Commands use this instead of the identity alone, so that none takes "not visible" for "gone".
     /// - Parameter machines: see `CloudLookups.observe(_:only:)`.
     func observe(stored state: ClusterState, only machines: Set<String>? = nil) async throws -> CloudObservation {
-        let seen = if let machines { try await observe(state.identity, only: machines) } else { try await observe(state.identity) }
+        let seen =
+            if let machines {
+                try await observe(state.identity, only: machines)
+            } else {
+                try await observe(state.identity)
+            }
         try await AccountCheck.check(state, seen: seen, by: self)
         return seen
     }
@@ -45,8 +54,8 @@ extension Cloud {
 extension CloudTraits {
     /// The advice for a cluster that the cloud doesn't show.
     var credentialsHint: String {
-        credentialVariables.first.map { "set \($0) to a token of the cluster's project" }
-            ?? "use the credentials or the host that it was created with"
+        guard let variable = credentialVariables.first else { return "use the credentials or the host that it was created with" }
+        return "set \(variable) to a token of the cluster's project"
     }
 }
 
@@ -58,6 +67,7 @@ extension CloudObservation {
 extension ClusterState {
     /// Returns whether the state has resources, and the cloud has none of them.
     func hasUnseenMachines(in cloud: CloudObservation) -> Bool {
-        (network != nil || !machines.isEmpty) && !cloud.shows(self)
+        let hasResources = network != nil || !machines.isEmpty
+        return hasResources && !cloud.shows(self)
     }
 }

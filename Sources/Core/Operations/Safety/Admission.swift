@@ -28,9 +28,14 @@ struct Admission {
     // MARK: Another store
 
     func checkStore(_ state: ClusterState, seen: CloudObservation) async throws {
-        guard !state.deleting, context.recovery == nil, let owner = try await otherStore(in: seen.network?.tags ?? [:]) else { return }
+        guard !state.deleting, context.recovery == nil else { return }
+        guard let owner = try await otherStore(in: seen.network?.tags ?? [:]) else { return }
+
         let notes = try await context.store.notes(of: state)
-        if notes.movedFrom == owner, let moved = notes.movedAt, abs(context.run.now().timeIntervalSince(moved)) < Self.tagDelay { return }
+        if notes.movedFrom == owner, let moved = notes.movedAt {
+            let secondsSinceMove = abs(context.run.now().timeIntervalSince(moved))
+            guard secondsSinceMove >= Self.tagDelay else { return }
+        }
         throw SlipwayError(
             .refused, at: Address(.state, state.name), doing: Self.doing, cause: "the cluster belongs to another store: \(owner)",
             hint: "use that store: \(command: "--state \(owner)"); only if it no longer exists, take the cluster over: "
@@ -40,16 +45,18 @@ struct Admission {
     /// A store that was copied keeps its id, and one that was rebuilt keeps its location. So both have to differ.
     private func otherStore(in tags: [String: String]) async throws -> String? {
         guard let location = tags[Tag.store], location != context.store.location, let id = tags[Tag.storeID] else { return nil }
-        return try await context.store.id() == id ? nil : location
+        let ownID = try await context.store.id()
+        return ownID == id ? nil : location
     }
 
     /// With `--recover --yes`, makes this store the cluster's owner. The previous store is refused from then on.
     func takeOverIfRecovering(_ state: ClusterState, in cloud: any Cloud) async throws {
-        guard context.recovery != nil, let tags = try await cloud.tags(state.identity, machine: nil),
-            let previous = try await otherStore(in: tags)
-        else { return }
-        try await cloud.tagNetwork(
-            state.identity, tags: [Tag.store: context.store.location, Tag.storeID: try await context.store.id() ?? ""])
+        guard context.recovery != nil else { return }
+        guard let tags = try await cloud.tags(state.identity, machine: nil) else { return }
+        guard let previous = try await otherStore(in: tags) else { return }
+
+        let ownID = try await context.store.id() ?? ""
+        try await cloud.tagNetwork(state.identity, tags: [Tag.store: context.store.location, Tag.storeID: ownID])
         context.say("cluster \(state.name) now belongs to this store instead of \(previous)")
     }
 
@@ -57,10 +64,9 @@ struct Admission {
 
     /// Without this check, a copy from before a delete would rebuild its cluster beside the one that has the name now.
     private func refuseIfRecreated(of state: ClusterState, seen: CloudObservation, in cloud: any Cloud) async throws {
-        guard !state.deleting, state.hasUnseenMachines(in: seen),
-            let other = try await LostCluster(name: state.name, store: context.store).find(in: cloud),
-            other.identity.uid != state.uid
-        else { return }
+        guard !state.deleting, state.hasUnseenMachines(in: seen) else { return }
+        let namesake = try await LostCluster(name: state.name, store: context.store).find(in: cloud)
+        guard let other = namesake, other.identity.uid != state.uid else { return }
         throw SlipwayError(
             .refused, at: Address(.state, state.name), doing: Self.doing,
             cause: "the store has an older copy of the state: cluster \(state.uid) was deleted and created again as \(other.identity.uid)",
@@ -81,8 +87,11 @@ struct Admission {
     /// The serial alone isn't enough, because edits of the spec raise it in an older copy, too.
     func hasOlderSpec(_ state: ClusterState, seen: CloudObservation) async throws -> Bool {
         guard let applied = seen.appliedSerial else { return false }
-        if state.serial < applied { return true }
-        return try await context.store.notes(of: state).appliedSerial.map { $0 < applied } ?? false
+        if state.serial < applied {
+            return true
+        }
+        guard let recorded = try await context.store.notes(of: state).appliedSerial else { return false }
+        return recorded < applied
     }
 
     /// Records that the spec of `state` was applied, so that copies of the store without it are detected as outdated.

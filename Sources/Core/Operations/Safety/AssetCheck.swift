@@ -5,6 +5,13 @@ import StateStore
 
 /// Checks that the asset source has what a plan installs.
 struct AssetCheck: Sendable {
+    /// What the machines of one architecture need.
+    private struct Needs {
+        var images: Set<ContainerImage> = []
+        /// The roles that need binaries.
+        var roles: Set<MachineRole> = []
+    }
+
     let open: ClusterSession
     let planned: Planned
     let desired: Cluster
@@ -22,76 +29,134 @@ struct AssetCheck: Sendable {
     func verify(_ plan: Plan) async throws {
         var state = planned.state
         state.apply(.desired(desired))
-        var machines: [DesiredMachine] = plan.newMachines
-        machines += plan.suppliedMachines(of: state, seen: Set(planned.seen.hosts.filter { $0.value.facts != nil }.keys))
-        let addons = plan.steps.compactMap { step -> KubernetesVersion?? in
-            guard case .cluster(.applyAddon(_, let version, _)) = step.action else { return nil }
-            return version
-        }
-        guard !machines.isEmpty || !addons.isEmpty, !open.context.interrupt.isRequested else { return }
-        let versions = plan.steps.compactMap { step -> KubernetesVersion? in
-            guard case .machine(.installBinaries(let version)) = step.action else { return nil }
-            return version
-        }
+        let responding = Set(planned.seen.hosts.filter { $0.value.facts != nil }.keys)
+        let machines = plan.newMachines + plan.suppliedMachines(of: state, seen: responding)
+        let addonReleases = plan.addonReleases
+        guard !machines.isEmpty || !addonReleases.isEmpty, !open.context.interrupt.isRequested else { return }
 
-        let spec = state.desired.spec
-        // The roles that need binaries and the required images, by architecture.
-        var roles: [Architecture: Set<MachineRole>] = [:]
-        var images: [Architecture: Set<ContainerImage>] = [:]
-        let there = addons.isEmpty ? [] : state.machines.values.map { ($0.instanceType, $0.role) }
-        // Images of an earlier release aren't required: new machines get them only if the source has them.
-        var releases = Set(addons)
-        if state.heldVersion == nil { releases.insert(nil) }
-        for (type, uses) in Dictionary(grouping: there + machines.map { ($0.instanceType, $0.role) }, by: \.0) {
-            images[try await open.infrastructure.cloud.architecture(of: type), default: []].formUnion(
-                uses.flatMap { use in releases.flatMap { spec.addonImages(on: use.1, for: $0) } })
-        }
-        // Existing machines most likely have a loaded image whose archive was lost with the store, so that must not block their repair.
-        for image in spec.images ?? [] where plan.newMachines.isEmpty {
-            guard try await !ImageStore(state.name, in: open.context.store).has(image.sha256) else { continue }
-            images = images.mapValues { $0.filter { "\($0)" != image.name } }
+        var needs = try await imageNeeds(of: machines, addonReleases: addonReleases, state: state)
+        if plan.newMachines.isEmpty {
+            try await dropImagesWithoutArchive(from: &needs, state: state)
         }
         for (type, machines) in Dictionary(grouping: machines, by: \.instanceType) {
-            roles[try await open.infrastructure.cloud.architecture(of: type), default: []].formUnion(machines.map(\.role))
+            let architecture = try await open.cloud.architecture(of: type)
+            needs[architecture, default: Needs()].roles.formUnion(machines.map(\.role))
         }
-        // Don't download assets that the machines fetch themselves.
-        let hasInternetAccess = open.cloud.provider.traits.alwaysHasEgress
+        try await fetch(needs, versions: plan.installedVersions, state: state)
+    }
+
+    /// Returns the add-on images for these machines, and for all others too if the plan applies add-ons.
+    private func imageNeeds(
+        of machines: [DesiredMachine], addonReleases: Set<KubernetesVersion?>, state: ClusterState
+    ) async throws -> [Architecture: Needs] {
+        var rolesByType: [String: Set<MachineRole>] = [:]
+        for machine in machines {
+            rolesByType[machine.instanceType, default: []].insert(machine.role)
+        }
+        if !addonReleases.isEmpty {
+            for machine in state.machines.values {
+                rolesByType[machine.instanceType, default: []].insert(machine.role)
+            }
+        }
+
+        // Images of an earlier release aren't required: new machines get them only if the source has them.
+        var releases = addonReleases
+        if state.heldVersion == nil {
+            releases.insert(nil)
+        }
+
+        var needs: [Architecture: Needs] = [:]
+        for (type, roles) in rolesByType {
+            let architecture = try await open.cloud.architecture(of: type)
+            let images = roles.flatMap { role in
+                releases.flatMap { state.desired.spec.addonImages(on: role, for: $0) }
+            }
+            needs[architecture, default: Needs()].images.formUnion(images)
+        }
+        return needs
+    }
+
+    /// Existing machines most likely have a loaded image whose archive was lost with the store, so that must not block their repair.
+    private func dropImagesWithoutArchive(from needs: inout [Architecture: Needs], state: ClusterState) async throws {
+        for image in state.desired.spec.images ?? [] {
+            let hasArchive = try await ImageStore(state.name, in: open.context.store).has(image.sha256)
+            guard !hasArchive else { continue }
+            needs = needs.mapValues { needs in
+                Needs(images: needs.images.filter { "\($0)" != image.name }, roles: needs.roles)
+            }
+        }
+    }
+
+    private func fetch(_ needs: [Architecture: Needs], versions: Set<KubernetesVersion>, state: ClusterState) async throws {
+        let spec = state.desired.spec
         // The session knows only the images of the stored spec, and this one isn't stored yet.
         let loaded = LoadedImages(ImageStore(state.name, in: open.context.store)) { spec.images ?? [] }
-        try await open.context.interrupt.cancelling { [roles, images] in
+        try await open.context.interrupt.cancelling {
             try await withThrowingTaskGroup(of: Void.self) { group in
-                for (architecture, images) in images {
-                    let source = SourceWithImages(base: try open.infrastructure.assets(spec.assets.source, architecture), images: loaded)
-                    for image in images where !hasInternetAccess || !source.isPublished(image) {
-                        group.addTask { _ = try await source.image(image) }
-                    }
-                    let roles = roles[architecture] ?? []
-                    guard !roles.isEmpty else { continue }
-                    for version in Set(versions) {
-                        for binary in try Set(roles.flatMap({ try NodeBinaries(for: $0, version, of: spec).all })) {
-                            group.addTask {
-                                if hasInternetAccess, try await source.origin(of: binary) != nil { return }
-                                _ = try await source.binary(binary)
-                            }
-                        }
-                        group.addTask { _ = try await source.pauseImage(named: NodeImages.pause, for: version) }
-                    }
+                for (architecture, needs) in needs {
+                    let base = try open.infrastructure.assets(spec.assets.source, architecture)
+                    let source = SourceWithImages(base: base, images: loaded)
+                    try startFetching(needs, versions: versions, spec: spec, from: source, in: &group)
                 }
                 try await group.waitForAll()
             }
         }
     }
+
+    private func startFetching(
+        _ needs: Needs, versions: Set<KubernetesVersion>, spec: ClusterSpec, from source: SourceWithImages,
+        in group: inout ThrowingTaskGroup<Void, any Error>
+    ) throws {
+        // Don't download assets that the machines fetch themselves.
+        let hasInternetAccess = open.cloud.provider.traits.alwaysHasEgress
+        for image in needs.images where !hasInternetAccess || !source.isPublished(image) {
+            group.addTask { _ = try await source.image(image) }
+        }
+
+        guard !needs.roles.isEmpty else { return }
+        for version in versions {
+            let binaries = try needs.roles.flatMap { try NodeBinaries(for: $0, version, of: spec).all }
+            for binary in Set(binaries) {
+                group.addTask {
+                    if hasInternetAccess, try await source.origin(of: binary) != nil {
+                        return
+                    }
+                    _ = try await source.binary(binary)
+                }
+            }
+            group.addTask { _ = try await source.pauseImage(named: NodeImages.pause, for: version) }
+        }
+    }
 }
 
 extension Plan {
+    /// The releases that the plan applies add-ons for. Nil stands for the spec's.
+    fileprivate var addonReleases: Set<KubernetesVersion?> {
+        var releases: Set<KubernetesVersion?> = []
+        for step in steps {
+            guard case .cluster(.applyAddon(_, let version, _)) = step.action else { continue }
+            releases.insert(version)
+        }
+        return releases
+    }
+
+    fileprivate var installedVersions: Set<KubernetesVersion> {
+        var versions: Set<KubernetesVersion> = []
+        for step in steps {
+            guard case .machine(.installBinaries(let version)) = step.action else { continue }
+            versions.insert(version)
+        }
+        return versions
+    }
+
     /// Returns the existing machines that get binaries: those of another release, or ones that they were observed to lack.
     /// - Parameter seen: the machines that responded. A stopped machine has the step too, but most likely needs nothing.
     fileprivate func suppliedMachines(of state: ClusterState, seen: Set<String>) -> [DesiredMachine] {
         steps.compactMap { step in
-            guard case .machine(.installBinaries(let version)) = step.action, let entry = state.machines[step.address.name] else {
-                return nil
-            }
-            return state.version(of: entry) == version && !seen.contains(entry.name) ? nil : entry.design
+            guard case .machine(.installBinaries(let version)) = step.action else { return nil }
+            guard let entry = state.machines[step.address.name] else { return nil }
+            let needsBinaries = state.version(of: entry) != version || seen.contains(entry.name)
+            return needsBinaries ? entry.design : nil
         }
     }
 }

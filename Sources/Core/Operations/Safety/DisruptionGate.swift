@@ -28,9 +28,13 @@ final class DisruptionGate: StepGuard {
 
     func perform(_ step: Step, in context: StepContext, by next: () async throws -> StepOutcome) async throws -> StepOutcome {
         let name = step.machineName
-        if step.terminatesPods { try await check(name, state: await context.state()) }
+        if step.terminatesPods {
+            try await check(name, state: await context.state())
+        }
         let outcome = try await next()
-        if step.terminatesPods { progress.withLock { _ = $0.down.insert(name) } }
+        if step.terminatesPods {
+            progress.withLock { _ = $0.down.insert(name) }
+        }
         if step.action.name == .drainNode {
             let node = try? await api.access(await context.state()).node(name)
             progress.withLock { $0.drained[name] = node?.isReady == true }
@@ -39,19 +43,21 @@ final class DisruptionGate: StepGuard {
     }
 
     private func check(_ name: String, state: ClusterState) async throws {
-        let (isDown, drained) = progress.withLock { ($0.down.contains(name), $0.drained[name]) }
-        guard !isDown, state.etcd.isInitialised, let machine = state.machines[name], machine.isNode, machine.providerID != nil else {
-            return
-        }
+        let (isDown, wasReadyAfterDrain) = progress.withLock { ($0.down.contains(name), $0.drained[name]) }
+        guard !isDown, state.etcd.isInitialised else { return }
+        guard let machine = state.machines[name], machine.isNode, machine.providerID != nil else { return }
+
         do {
-            guard try await needsDrain(name, wasDrained: drained == true, state: state), try await isRunning(name, state: state) else {
-                return
-            }
+            guard try await needsDrain(name, wasDrained: wasReadyAfterDrain == true, state: state) else { return }
+            guard try await isRunning(name, state: state) else { return }
         } catch let error as SlipwayError where error.code != .tryAgain {
             // Without the API, a step proceeds only if it can't cost a pod, or if it is the way to get the API back.
-            guard drained == nil, machine.isNew != true, !resized.contains(name), try await isRunning(name, state: state) else { return }
+            let mayHavePods = wasReadyAfterDrain == nil && machine.isNew != true
+            let restoresAPI = resized.contains(name)
+            guard mayHavePods, !restoresAPI, try await isRunning(name, state: state) else { return }
             throw error
         }
+
         var error = SlipwayError(
             .refused, at: Address(.machine, name), doing: "checking the node before its pods are terminated",
             cause: "the node is serving again and hasn't been drained", hint: "run the same command again to get a new plan")
@@ -65,13 +71,15 @@ final class DisruptionGate: StepGuard {
         guard node.unschedulable else { return true }
         // Pods that tolerate the cordon come back after every drain.
         guard !wasDrained else { return false }
-        return try await access.pods(onNode: name).contains {
-            !$0.isEnding && !$0.isFinished && DrainVerdict($0, options: DrainOptions()) != .leave
+        let pods = try await access.pods(onNode: name)
+        return pods.contains { pod in
+            !pod.isEnding && !pod.isFinished && DrainVerdict(pod, options: DrainOptions()) != .leave
         }
     }
 
     /// Kubernetes shows a node as ready for most of a minute after its machine has stopped.
     private func isRunning(_ name: String, state: ClusterState) async throws -> Bool {
-        try await cloud.observe(state.identity, only: [name]).machines.contains { $0.name == name && $0.status == .running }
+        let seen = try await cloud.observe(state.identity, only: [name])
+        return seen.machines.contains { $0.name == name && $0.status == .running }
     }
 }

@@ -27,7 +27,9 @@ struct Fence: Sendable {
     /// - Throws: `.tryAgain` if the lock is not held; any error from `act`.
     func acting<Value: Sendable>(for time: Duration, _ act: @escaping @Sendable () async throws -> Value) async throws -> Value {
         try await check(for: time)
-        guard time > lease / 2 else { return try await act() }
+        let mayOutlastLease = time > lease / 2
+        guard mayOutlastLease else { return try await act() }
+
         return try await withThrowingTaskGroup(of: Value.self) { group in
             group.addTask { try await act() }
             group.addTask {

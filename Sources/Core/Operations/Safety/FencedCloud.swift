@@ -10,13 +10,13 @@ struct FencedCloud: Cloud {
     var recent: RecentObservation?
 
     /// The time allowed for a request to the cloud's API.
-    fileprivate static let request = Duration.seconds(30)
+    fileprivate static let requestTime = Duration.seconds(30)
     /// The time allowed for a machine to start or stop.
-    fileprivate static let machine = Duration.seconds(300)
+    fileprivate static let machineTime = Duration.seconds(300)
 
-    fileprivate func interruptibleRead<Value: Sendable>(_ look: @Sendable () async throws -> Value) async throws -> Value {
-        guard Plan.running == nil else { return try await look() }
-        return try await RunContext.waiting(look)
+    fileprivate func interruptibleRead<Value: Sendable>(_ read: @Sendable () async throws -> Value) async throws -> Value {
+        guard Plan.running == nil else { return try await read() }
+        return try await RunContext.waiting(read)
     }
 
     fileprivate func acting<Value: Sendable>(for time: Duration, _ act: @escaping @Sendable () async throws -> Value) async throws -> Value
@@ -50,37 +50,37 @@ struct FencedCloud: Cloud {
     // MARK: Changes
 
     func ensureNetwork(_ request: NetworkRequest) async throws -> NetworkRecord {
-        try await acting(for: Self.request) { try await base.ensureNetwork(request) }
+        try await acting(for: Self.requestTime) { try await base.ensureNetwork(request) }
     }
     func tagNetwork(_ cluster: ClusterIdentity, tags: [String: String]) async throws {
-        try await acting(for: Self.request) { try await base.tagNetwork(cluster, tags: tags) }
+        try await acting(for: Self.requestTime) { try await base.tagNetwork(cluster, tags: tags) }
     }
     func deleteNetwork(_ cluster: ClusterIdentity) async throws {
-        try await acting(for: Self.request) { try await base.deleteNetwork(cluster) }
+        try await acting(for: Self.requestTime) { try await base.deleteNetwork(cluster) }
     }
     func createMachine(_ request: MachineRequest) async throws -> MachineRecord {
-        try await acting(for: Self.machine) { try await base.createMachine(request) }
+        try await acting(for: Self.machineTime) { try await base.createMachine(request) }
     }
     func startMachine(_ cluster: ClusterIdentity, name: String) async throws -> MachineRecord {
-        try await acting(for: Self.machine) { try await base.startMachine(cluster, name: name) }
+        try await acting(for: Self.machineTime) { try await base.startMachine(cluster, name: name) }
     }
     func stopMachine(_ cluster: ClusterIdentity, name: String) async throws {
-        try await acting(for: Self.machine) { try await base.stopMachine(cluster, name: name) }
+        try await acting(for: Self.machineTime) { try await base.stopMachine(cluster, name: name) }
     }
     func resizeMachine(_ cluster: ClusterIdentity, name: String, instanceType: String) async throws {
-        try await acting(for: Self.request) { try await base.resizeMachine(cluster, name: name, instanceType: instanceType) }
+        try await acting(for: Self.requestTime) { try await base.resizeMachine(cluster, name: name, instanceType: instanceType) }
     }
     func deleteMachine(_ cluster: ClusterIdentity, name: String) async throws {
-        try await acting(for: Self.machine) { try await base.deleteMachine(cluster, name: name) }
+        try await acting(for: Self.machineTime) { try await base.deleteMachine(cluster, name: name) }
     }
     func tagMachine(_ cluster: ClusterIdentity, name: String, tags: [String: String]) async throws {
-        try await acting(for: Self.request) { try await base.tagMachine(cluster, name: name, tags: tags) }
+        try await acting(for: Self.requestTime) { try await base.tagMachine(cluster, name: name, tags: tags) }
     }
     func setRoute(_ cluster: ClusterIdentity, podCIDR: IPv4CIDR, machine: String) async throws {
-        try await acting(for: Self.request) { try await base.setRoute(cluster, podCIDR: podCIDR, machine: machine) }
+        try await acting(for: Self.requestTime) { try await base.setRoute(cluster, podCIDR: podCIDR, machine: machine) }
     }
     func deleteRoute(_ cluster: ClusterIdentity, podCIDR: IPv4CIDR) async throws {
-        try await acting(for: Self.request) { try await base.deleteRoute(cluster, podCIDR: podCIDR) }
+        try await acting(for: Self.requestTime) { try await base.deleteRoute(cluster, podCIDR: podCIDR) }
     }
 }
 
@@ -165,7 +165,7 @@ private struct FencedFloatingAddress: FloatingAddressService {
         try await cloud.interruptibleRead { try await base.addressHolder(cluster) }
     }
     func moveAddress(_ cluster: ClusterIdentity, to machine: String) async throws {
-        try await cloud.acting(for: FencedCloud.request) { try await base.moveAddress(cluster, to: machine) }
+        try await cloud.acting(for: FencedCloud.requestTime) { try await base.moveAddress(cluster, to: machine) }
     }
 }
 
@@ -180,10 +180,10 @@ private struct FencedLoadBalancers: LoadBalancerService {
         try await base.endpointRoutes(cluster, to: machine)
     }
     func joinEndpoint(_ cluster: ClusterIdentity, machine: String) async throws {
-        try await cloud.acting(for: FencedCloud.request) { try await base.joinEndpoint(cluster, machine: machine) }
+        try await cloud.acting(for: FencedCloud.requestTime) { try await base.joinEndpoint(cluster, machine: machine) }
     }
     func leaveEndpoint(_ cluster: ClusterIdentity, machine: String) async throws {
-        try await cloud.acting(for: FencedCloud.request) { try await base.leaveEndpoint(cluster, machine: machine) }
+        try await cloud.acting(for: FencedCloud.requestTime) { try await base.leaveEndpoint(cluster, machine: machine) }
     }
 }
 
@@ -195,7 +195,7 @@ private struct FencedVolumes: VolumeService {
         try await cloud.interruptibleRead { try await base.volumes(cluster) }
     }
     func deleteVolume(_ cluster: ClusterIdentity, id: String) async throws {
-        try await cloud.acting(for: FencedCloud.machine) { try await base.deleteVolume(cluster, id: id) }
+        try await cloud.acting(for: FencedCloud.machineTime) { try await base.deleteVolume(cluster, id: id) }
     }
 }
 
@@ -207,10 +207,12 @@ private struct FencedIssuers: IssuerService {
         try await cloud.interruptibleRead { try await base.difference(ofIssuer: request) }
     }
     func publishIssuer(_ request: IssuerRequest) async throws {
-        try await cloud.acting(for: FencedCloud.request) { try await base.publishIssuer(request) }
+        try await cloud.acting(for: FencedCloud.requestTime) { try await base.publishIssuer(request) }
     }
     func withdrawIssuers(_ cluster: ClusterIdentity, providers: [String], stores: [String]) async throws {
-        try await cloud.acting(for: FencedCloud.request) { try await base.withdrawIssuers(cluster, providers: providers, stores: stores) }
+        try await cloud.acting(for: FencedCloud.requestTime) {
+            try await base.withdrawIssuers(cluster, providers: providers, stores: stores)
+        }
     }
 }
 
@@ -221,7 +223,7 @@ private struct FencedExistingHosts: ExistingHostService {
     func keepsData(of machine: String, in cluster: ClusterIdentity) async -> Bool { await base.keepsData(of: machine, in: cluster) }
     func read(_ script: HostScript, on host: HostSpec) async throws -> HostResult { try await base.read(script, on: host) }
     func markHosts(of cluster: ClusterIdentity) async throws {
-        try await cloud.acting(for: FencedCloud.request) { try await base.markHosts(of: cluster) }
+        try await cloud.acting(for: FencedCloud.requestTime) { try await base.markHosts(of: cluster) }
     }
 }
 

@@ -6,7 +6,7 @@ struct FencedCluster: ClusterAccess {
     let fence: Fence
 
     /// The time allowed for one API call.
-    private static let call = Duration.seconds(30)
+    private static let callTime = Duration.seconds(30)
 
     func health() async -> APIHealth { await base.health() }
     func version() async throws -> String { try await base.version() }
@@ -37,34 +37,34 @@ struct FencedCluster: ClusterAccess {
     func close() async { await base.close() }
 
     func evict(_ pod: PodObservation) async throws -> EvictionResult {
-        try await fence.acting(for: Self.call) { try await base.evict(pod) }
+        try await fence.acting(for: Self.callTime) { try await base.evict(pod) }
     }
     func deletePod(_ pod: PodObservation) async throws {
-        try await fence.acting(for: Self.call) { try await base.deletePod(pod) }
+        try await fence.acting(for: Self.callTime) { try await base.deletePod(pod) }
     }
     @discardableResult
     func patchNode(_ name: String, _ patch: JSONValue) async throws -> NodeObservation? {
-        try await fence.acting(for: Self.call) { try await base.patchNode(name, patch) }
+        try await fence.acting(for: Self.callTime) { try await base.patchNode(name, patch) }
     }
     func patch(path: String, _ patch: JSONValue) async throws {
-        try await fence.acting(for: Self.call) { try await base.patch(path: path, patch) }
+        try await fence.acting(for: Self.callTime) { try await base.patch(path: path, patch) }
     }
     func deleteNode(_ name: String) async throws {
-        try await fence.acting(for: Self.call) { try await base.deleteNode(name) }
+        try await fence.acting(for: Self.callTime) { try await base.deleteNode(name) }
     }
     func apply(_ object: JSONValue) async throws {
-        try await fence.acting(for: Self.call) { try await base.apply(object) }
+        try await fence.acting(for: Self.callTime) { try await base.apply(object) }
     }
     func takeOverFields(of object: JSONValue, from managers: Set<String>) async throws {
-        try await fence.acting(for: Self.call) { try await base.takeOverFields(of: object, from: managers) }
+        try await fence.acting(for: Self.callTime) { try await base.takeOverFields(of: object, from: managers) }
     }
     func rewrite(path: String) async throws {
-        try await fence.acting(for: Self.call) { try await base.rewrite(path: path) }
+        try await fence.acting(for: Self.callTime) { try await base.rewrite(path: path) }
     }
     func removeFinalizers(of object: JSONValue) async throws {
-        try await fence.acting(for: Self.call) { try await base.removeFinalizers(of: object) }
+        try await fence.acting(for: Self.callTime) { try await base.removeFinalizers(of: object) }
     }
     func delete(_ object: JSONValue) async throws {
-        try await fence.acting(for: Self.call) { try await base.delete(object) }
+        try await fence.acting(for: Self.callTime) { try await base.delete(object) }
     }
 }

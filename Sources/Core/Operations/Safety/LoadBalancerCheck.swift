@@ -20,11 +20,19 @@ struct LoadBalancerCheck {
         let before = Set(workers.filter { !broken.contains($0.name) }.map(\.zone))
         let after = Set(workers.filter { !deleted.contains($0.name) }.map(\.zone) + added)
         // Without any worker, the applications' own outages need the consent.
-        guard before != after, !before.isEmpty, !after.isEmpty, let service = cloud.loadBalancerService else { return nil }
+        guard !before.isEmpty, !after.isEmpty else { return nil }
+        guard before != after, let service = cloud.loadBalancerService else { return nil }
+
         let balancers = try await service.serviceBalancers(state.identity).uniqued { $0.name }
         let stranded = balancers.filter { $0.reaches(anyOf: before) && !$0.reaches(anyOf: after) }
-        if !stranded.isEmpty { return verdict(onStranding: stranded, movingTo: after) }
+        if !stranded.isEmpty {
+            return verdict(onStranding: stranded, movingTo: after)
+        }
         let newZones = Set(added).subtracting(workers.map(\.zone))
+        return verdict(onAdding: newZones, behind: balancers)
+    }
+
+    private func verdict(onAdding newZones: Set<String>, behind balancers: [ServiceBalancer]) -> Verdict? {
         let lacking = balancers.filter { $0.zones?.isSuperset(of: newZones) == false }
         guard !lacking.isEmpty else { return nil }
         let unreached = newZones.filter { zone in lacking.contains { !$0.reaches(anyOf: [zone]) } }
@@ -36,6 +44,7 @@ struct LoadBalancerCheck {
         let reached = Set(balancers.flatMap { $0.zones ?? [] })
         let cause = "the load balancer \(Self.names(balancers)) reaches only \(Self.list(reached)), where no worker is left"
         guard planned.drain.skipsPodWait != true else { return .informs("\(cause), so its Service goes offline") }
+
         let flag = ShellCommand([Plan.Consent.skipPodWait.rawValue])
         let consent: Advice = accepting.map { "\(slipway: "\($0) \(flag)")" } ?? "\(flag)"
         let hint: Advice =

@@ -11,13 +11,17 @@ struct LossChecks {
     /// The command that takes the flags which allow the losses, or nil for the running command.
     let accepting: ShellCommand?
 
+    private static let namedOutageLimit = 5
+
     private func command(with consents: [Plan.Consent]) -> Advice {
         let flags = ShellCommand(consents.map(\.rawValue))
         return accepting.map { "\(slipway: "\($0) \(flags)")" } ?? "\(flags)"
     }
 
     var objects: Verdict? {
-        if let rejection = plan.rejection { return .refuses(rejection) }
+        if let rejection = plan.rejection {
+            return .refuses(rejection)
+        }
         let losses = plan.refusedLosses
         guard !losses.isEmpty else { return nil }
         let consents = Plan.Consent.allCases.filter { consent in losses.contains { $0.consent == consent } }
@@ -25,9 +29,26 @@ struct LossChecks {
     }
 
     var volumes: Verdict? {
-        let volumes = plan.mayEndPods ? Planner.refusedVolumes(plan, seen: seen) : []
+        guard plan.mayEndPods else { return nil }
+        let volumes = Planner.refusedVolumes(plan, seen: seen)
         guard let first = volumes.first else { return nil }
+
         let causes = volumes.map { "the volume of claim \($0.namespace)/\($0.claim) is on the disk of \($0.nodes.joined(separator: ", "))" }
+        let canMove = canMove(volumes)
+        let error = SlipwayError(
+            .refused, at: first.nodes.first.map { Address(.node, $0) }, doing: "planning its removal",
+            cause: causes.joined(separator: "; "), hint: hint(onLosing: volumes, canMove: canMove))
+        return .needsConsent([canMove ? .moveVolumes : .deleteVolumes], error)
+    }
+
+    /// Returns whether adding `--move-volumes` would save all of them.
+    private func canMove(_ volumes: [BoundVolume]) -> Bool {
+        guard state.desired.spec.cloud.provider.traits.movesVolumes, drain.movesVolumes != true else { return false }
+        let working = seen.machines(where: \.isWorking)
+        return volumes.allSatisfy { working.contains($0.movableFolder?.node ?? "") }
+    }
+
+    private func hint(onLosing volumes: [BoundVolume], canMove: Bool) -> Advice {
         let isOutOfReach = seen.cloud.silentMachines.isSuperset(of: volumes.flatMap(\.nodes))
         let folders = state.desired.spec.cloud.provider.traits.usesExistingHosts ? volumes.compactMap(\.folder) : []
         let remedy =
@@ -38,33 +59,34 @@ struct LossChecks {
             } else {
                 "copy the data and delete the claim, or allow its loss"
             }
-        let newHosts = plan.newMachines.compactMap { $0.host?.address }
-        let copy = folders.isEmpty ? nil : state.adviceToCopy(folders, to: newHosts.count == 1 ? newHosts[0] : nil)
-        let working = seen.machines(where: \.isWorking)
-        let canMove =
-            state.desired.spec.cloud.provider.traits.movesVolumes && drain.movesVolumes != true
-            && volumes.allSatisfy { working.contains($0.movableFolder?.node ?? "") }
         let loss: Advice = "\(remedy): \(command(with: [.deleteVolumes]))"
-        let hint: Advice =
-            canMove
-            ? "move the data to another machine, with a short downtime: \(command(with: [.moveVolumes])); or \(loss)"
-            : "\(drain.movesVolumes == true ? "\(Self.limitsOfMoves); " : "")\(loss)"
-        let error = SlipwayError(
-            .refused, at: first.nodes.first.map { Address(.node, $0) }, doing: "planning its removal",
-            cause: causes.joined(separator: "; "), hint: "\(hint)\(copy, after: "; to start the pod again afterwards, ")")
-        return .needsConsent([canMove ? .moveVolumes : .deleteVolumes], error)
+        let options: Advice =
+            if canMove {
+                "move the data to another machine, with a short downtime: \(command(with: [.moveVolumes])); or \(loss)"
+            } else if drain.movesVolumes == true {
+                "\(Self.limitsOfMoves); \(loss)"
+            } else {
+                loss
+            }
+        guard !folders.isEmpty else { return options }
+
+        let newHosts = plan.newMachines.compactMap { $0.host?.address }
+        let onlyNewHost = newHosts.count == 1 ? newHosts[0] : nil
+        return "\(options); to start the pod again afterwards, \(state.adviceToCopy(folders, to: onlyNewHost))"
     }
 
     private static let limitsOfMoves = "only a folder on a host or local machine whose login and kubelet work can be moved"
 
     var pods: Verdict? {
         guard plan.mayEndPods else { return nil }
-        let refused =
-            Planner.refusedPods(plan, workload: seen.cluster.workload).filter { !$0.pod.belongsToJob }
-            + Planner.refusedPods(taintedBy: plan, seen: seen, drain: drain)
+        let drained = Planner.refusedPods(plan, workload: seen.cluster.workload).filter { !$0.pod.belongsToJob }
+        let tainted = Planner.refusedPods(taintedBy: plan, seen: seen, drain: drain)
+        let refused = drained + tainted
         guard let first = refused.first else { return nil }
+
         let consents = Set(refused.map(\.flag)).sorted().compactMap(Plan.Consent.init)
-        let node = refused.allSatisfy { $0.pod.node == first.pod.node } ? first.pod.node : nil
+        let areOnOneNode = refused.allSatisfy { $0.pod.node == first.pod.node }
+        let node = areOnOneNode ? first.pod.node : nil
         let error = SlipwayError(
             .refused, at: node.map { Address(.node, $0) }, doing: node == nil ? "planning the drains" : "planning its drain",
             cause: refused.map { "the pod \($0.pod.title): \($0.why)" }.joined(separator: "; "),
@@ -75,22 +97,34 @@ struct LossChecks {
     var outages: Verdict? {
         let refused = (plan.outages ?? []).filter(\.needsConsent)
         guard let first = refused.first(where: { $0.remedy != nil }) ?? refused.first else { return nil }
-        let named = refused.prefix(5).map { "\($0.application): \($0.explanation)" }
-        let remedy: Advice =
-            switch first.cause {
-            case .taint: "give the pods a toleration without tolerationSeconds, or add a pool that can take them"
-            case .label: "keep the label, or change the pods' node selector first"
-            case .limit: "move the pods, or \(state.adviceToCorrectSpec)"
-            case .noOtherNode: "uncordon or repair another node"
-            case .nowhereToGo, .singleReplica, .noRoom, .preempted, .blocked:
-                "add a node that can take the pods, or scale the application to zero"
-            }
+
+        var causes = refused.prefix(Self.namedOutageLimit).map { "\($0.application): \($0.explanation)" }
+        let unnamedCount = refused.count - causes.count
+        if unnamedCount > 0 {
+            causes.append("and \(unnamedCount) more")
+        }
+
+        let remedy = first.remedy ?? generalRemedy(for: first.cause)
+        var hint: Advice = "\(remedy); to allow the downtime: \(command(with: [.skipPodWait]))"
+        if first.cause != .limit {
+            hint += "; to exempt only this one: \(first.application.exemption(using: state.kubectl))"
+        }
+
+        let node = first.cause == .noRoom ? nil : first.nodes.first
         let error = SlipwayError(
-            .refused, at: first.cause == .noRoom ? nil : first.nodes.first.map { Address(.node, $0) },
-            doing: "checking that applications stay up",
-            cause: named.joined(separator: "; ") + (refused.count > named.count ? "; and \(refused.count - named.count) more" : ""),
-            hint: "\(first.remedy ?? remedy); to allow the downtime: \(command(with: [.skipPodWait]))"
-                + (first.cause == .limit ? "" : "; to exempt only this one: \(first.application.exemption(using: state.kubectl))"))
+            .refused, at: node.map { Address(.node, $0) }, doing: "checking that applications stay up",
+            cause: causes.joined(separator: "; "), hint: hint)
         return .needsConsent([.skipPodWait], error)
+    }
+
+    private func generalRemedy(for cause: Outage.Cause) -> Advice {
+        switch cause {
+        case .taint: "give the pods a toleration without tolerationSeconds, or add a pool that can take them"
+        case .label: "keep the label, or change the pods' node selector first"
+        case .limit: "move the pods, or \(state.adviceToCorrectSpec)"
+        case .noOtherNode: "uncordon or repair another node"
+        case .nowhereToGo, .singleReplica, .noRoom, .preempted, .blocked:
+            "add a node that can take the pods, or scale the application to zero"
+        }
     }
 }

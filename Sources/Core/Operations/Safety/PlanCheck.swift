@@ -54,7 +54,9 @@ struct PlanChecks {
                 findings.missingConsents += consents
                 findings.firstObjection = findings.firstObjection ?? error
                 // A preview goes on, so that it can name all flags at once.
-                if !isPreview { return findings }
+                if !isPreview {
+                    return findings
+                }
             case .informs(let note): findings.notes.insert("\(note)", at: 0)
             case nil: break
             }
@@ -95,9 +97,8 @@ struct PlanChecks {
     }
 
     private func cloud() async throws -> Verdict? {
-        guard command.checksCloud || command == .create(isNew: true), open.cloud.provider.traits.runsChecks(isPreview: isPreview) else {
-            return nil
-        }
+        let concernsCloud = command.checksCloud || command == .create(isNew: true)
+        guard concernsCloud, open.cloud.provider.traits.runsChecks(isPreview: isPreview) else { return nil }
         let review = CloudReview(plan: plan, state: state, desired: planned.desired, seen: planned.seen.cloud, cloud: open.cloud)
         return try await review.verdict()
     }
@@ -106,10 +107,17 @@ struct PlanChecks {
         // A preview checks only the hosts that an existing cluster claims, so that it doesn't promise what the run would refuse.
         let claimsHosts = open.cloud.provider.traits.usesExistingHosts && !state.machines.isEmpty
         guard command.checksCloud, claimsHosts || !isPreview else { return }
+
         // A host that an earlier stage releases can only be checked afterwards.
         let inUse = Set(state.machines.values.compactMap { $0.host?.address })
-        let later = plan.newMachines.filter { machine in machine.host.map { inUse.contains($0.address) } != true }
-        let machines = (next.newMachines + later).uniqued { machine in machine.host.map { "\($0.address)" } ?? machine.name }
+        let checkable = plan.newMachines.filter { machine in
+            guard let host = machine.host else { return true }
+            return !inUse.contains(host.address)
+        }
+        let machines = (next.newMachines + checkable).uniqued { machine -> String in
+            guard let host = machine.host else { return machine.name }
+            return "\(host.address)"
+        }
         try await open.cloud.checks.checkNewMachines(machines, of: planned.desired)
     }
 
@@ -125,7 +133,9 @@ struct PlanChecks {
     private func checkAssets() async throws {
         let check = AssetCheck(open: open, planned: planned, desired: planned.desired)
         guard isPreview else { return try await check.verify(plan) }
-        if installsRelease { try await check.findRelease() }
+        if installsRelease {
+            try await check.findRelease()
+        }
     }
 
     private func refusal(from check: () async throws -> Void) async throws -> Verdict? {

@@ -17,12 +17,19 @@ struct RemovedAPI: Hashable, Comparable, CustomStringConvertible {
     static func inUse(_ metrics: String, upTo minor: Int) -> Set<RemovedAPI> {
         var found: Set<RemovedAPI> = []
         for labels in APIServerMetrics.samples(of: metric, in: metrics).map(\.labels) {
-            guard let release = labels["removed_release"]?.split(separator: "."), release.count == 2, release[0] == "1",
-                let removed = Int(release[1]), removed <= minor, let version = labels["version"], let resource = labels["resource"]
-            else { continue }
-            let group = labels["group"].flatMap { $0.isEmpty ? nil : "\($0)/" } ?? ""
-            found.insert(RemovedAPI(resource: "\(group)\(version) \(resource)", minor: removed))
+            guard let removed = labels["removed_release"].flatMap(minorVersion), removed <= minor else { continue }
+            guard let version = labels["version"], let resource = labels["resource"] else { continue }
+            let group = labels["group"] ?? ""
+            let apiVersion = group.isEmpty ? version : "\(group)/\(version)"
+            found.insert(RemovedAPI(resource: "\(apiVersion) \(resource)", minor: removed))
         }
         return found
+    }
+
+    /// Returns 25 for `1.25`, and nil for text of any other form.
+    private static func minorVersion(of release: String) -> Int? {
+        let parts = release.split(separator: ".")
+        guard parts.count == 2, parts[0] == "1" else { return nil }
+        return Int(parts[1])
     }
 }

@@ -23,7 +23,8 @@ struct ReviewedPlan: Sendable {
 
     /// Reviews a plan that only tidies up after another. The audit suffices, because it drains nothing that serves.
     init(cleanup planned: Planned, permissions: Permissions, baseline: Baseline?) throws {
-        self.init(try AuditedPlan(planned.plan, state: planned.state, observation: planned.seen, permissions: permissions), of: planned)
+        let audited = try AuditedPlan(planned.plan, state: planned.state, observation: planned.seen, permissions: permissions)
+        self.init(audited, of: planned)
         self.baseline = baseline
     }
 
@@ -67,7 +68,9 @@ struct CommandReview {
 
     /// - Throws: the error of the first check that refuses the command or lacks a consent.
     func firstStage() throws -> ReviewedStage {
-        if let objection = findings.firstObjection { throw objection }
+        if let objection = findings.firstObjection {
+            throw objection
+        }
         return first
     }
 }
@@ -79,7 +82,9 @@ extension ReviewedStage {
         try self.init(planned, permissions: run.command.permissions)
         let checks = PlanChecks(
             open: open, run: run, planned: planned, next: planned.plan, installsRelease: installsRelease, isPreview: false)
-        if let objection = try await checks.findings().firstObjection { throw objection }
+        if let objection = try await checks.findings().firstObjection {
+            throw objection
+        }
         try bounds.check(planned)
     }
 }

@@ -33,25 +33,39 @@ extension ClusterSession {
         // Without the other workers, the cost of this check doesn't grow with the cluster.
         state.machines = state.machines.droppingWorkers(except: machine)
         // A successor enters the state before its turn if one with a higher ordinal is created first.
-        for other in state.machines.controlPlane where other.providerID == nil && other.name != machine { state.machines[other.name] = nil }
-        let content = try DesiredContent(
-            desired: state.desired, state: state, secretsVersion: try await secretsCache.existing()?.versionID, digests: context.digests)
+        for other in state.machines.controlPlane where other.providerID == nil && other.name != machine {
+            state.machines[other.name] = nil
+        }
+
+        let secretsVersion = try await secretsCache.existing()?.versionID
+        let content = try DesiredContent(desired: state.desired, state: state, secretsVersion: secretsVersion, digests: context.digests)
         let concerned = Set(state.machines.controlPlane.map(\.name) + [machine])
         let entry = state.machines[machine]
+        let isWorker = entry?.role == .worker
         // Damage on the control plane doesn't count against a worker.
-        let inspection = Observer.Inspection(thorough: entry?.role == .worker ? [machine] : nil)
+        let inspection = Observer.Inspection(thorough: isWorker ? [machine] : nil)
         let seen = try await clients.observe(state, only: concerned, inspecting: inspection)
         let report = Validation.report(
             desired: state.desired, state: state, observation: seen.ignoringCordonsAndBackups, content: content, now: context.run.now())
+
         // Ignore the machine being replaced, whose problems may be the reason for the roll. A worker needs only the API, so one unhealthy
         // control plane node out of three must not block its replacement.
         let ignored = broken.intersection(leaving)
-        let counted: Set<String> = entry?.role == .worker ? [machine] : concerned.subtracting(ignored).filter { $0 != entry?.replaces }
-        let problems = report.conditions.filter { !Self.conditionsForLater.contains($0.name) }.flatMap { condition in
+        let counted: Set<String> =
+            if isWorker {
+                [machine]
+            } else {
+                concerned.subtracting(ignored).filter { $0 != entry?.replaces }
+            }
+        var problems: [ValidationReport.Problem] = []
+        for condition in report.conditions where !Self.conditionsForLater.contains(condition.name) {
             let machines = condition.name == .content ? counted.subtracting(leaving) : counted
-            return condition.problems.filter { $0.address.machine == state.name || machines.contains($0.address.machine) }
+            problems += condition.problems.filter { $0.address.machine == state.name || machines.contains($0.address.machine) }
         }
-        return (problems.isEmpty ? try await checks.problems(of: machine, state: state) : problems).map { "\($0.address): \($0.cause)" }
+        if problems.isEmpty {
+            problems = try await checks.problems(of: machine, state: state)
+        }
+        return problems.map { "\($0.address): \($0.cause)" }
     }
 
     /// The machine count and the network's zones differ from the spec until a roll ends. Certificates, add-ons and their pods can wait.

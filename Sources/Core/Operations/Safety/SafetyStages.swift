@@ -9,7 +9,8 @@ import Planning
 extension ClusterSession {
     /// No observation reaches a planner without this. Observing has already refused another account (see `AccountCheck`).
     func admit(_ state: ClusterState, seen: Observation) async throws {
-        try await Admission(context).check(state, secrets: try await secretsCache.existing()?.mark, seen: seen, in: cloud)
+        let secrets = try await secretsCache.existing()?.mark
+        try await Admission(context).check(state, secrets: secrets, seen: seen, in: cloud)
     }
 
     func guards(for reviewed: ReviewedPlan, state: ClusterState) -> RunGuards {
@@ -19,11 +20,13 @@ extension ClusterSession {
         let leaving = plan.targets(of: .deleteMachine)
         let degraded = broken.union(seen?.machines(of: state, where: \.awaitsRepair) ?? [])
         let checks = RollChecks(Prober(clients: clients, run: context.run), plan: plan, state: state, broken: broken)
+
+        let gate = DisruptionGate(for: plan, api: clients.api, cloud: cloud)
+        let applications = ApplicationGuard(
+            for: plan, seen: seen, baseline: reviewed.baseline, drain: reviewed.drain, failedStarts: reviewed.failedStarts)
+        let soaks = SoakTimes(of: plan, state: state, spec: state.desired.spec, seen: seen, drain: reviewed.drain)
         return RunGuards(
-            seen: seen, drain: reviewed.drain, gate: DisruptionGate(for: plan, api: clients.api, cloud: cloud),
-            applications: ApplicationGuard(
-                for: plan, seen: seen, baseline: reviewed.baseline, drain: reviewed.drain, failedStarts: reviewed.failedStarts),
-            soaks: SoakTimes(of: plan, state: state, spec: state.desired.spec, seen: seen, drain: reviewed.drain), check: context.check,
+            seen: seen, drain: reviewed.drain, gate: gate, applications: applications, soaks: soaks, check: context.check,
             leaving: LeavingWorkers(reviewed.leaving, in: plan),
             problems: { try await problems($0, leaving: leaving, broken: degraded, checks: checks) },
             blockers: { try await checks.blockers(toDraining: $0, state: $1) })
