@@ -2,7 +2,15 @@ import ClusterModel
 import Planning
 import Synchronization
 
-/// Finds the pods that their applications can't spare, each time a drain is about to evict.
+/// Finds the pods that their applications can't spare, each time a drain is about to evict. A ready pod is held back if:
+///
+/// - The application's other ready pods are reserved by another node, which goes first.
+/// - Its StatefulSet is rolling out, and so may end another member at any moment.
+/// - It is the last ready pod of an application that wants several.
+/// - It is a StatefulSet's member whose turn hasn't come: it wouldn't be created again yet, or too few members would stay ready.
+///
+/// None of this applies if the preview has announced that draining this node takes the application down. An application's only pod, and
+/// a pod that isn't ready, are left to `PodMover`.
 extension ApplicationGuard {
     /// The reason why an application can't do without one of its pods yet.
     struct Held {
@@ -19,25 +27,34 @@ extension ApplicationGuard {
 
     /// Reads the applications of pods that are due for eviction, and finds the pods that they can't do without yet.
     func verdict(on due: [PodObservation], _ wait: ApplicationWait) async throws -> Verdict {
-        let groups = state.withLock { state in due.filter(state.ledger.mayServe) }.guarded
-        var counts = groups.mapValues(\.count)
+        let servingPods = state.withLock { state in due.filter(state.ledger.mayServe) }.guarded
+        var ending = servingPods.mapValues(\.count)
         if workingNodes.contains(wait.node) {
+            // `PodMover` needs the applications of the unready pods too.
             let unready = due.filter { !$0.isReady }.byApplication
-            counts.merge(unready.mapValues { _ in 0 }) { ready, _ in ready }
+            for application in unready.keys where ending[application] == nil {
+                ending[application] = 0
+            }
         }
-        let statuses = try await read(counts, wait)
-        let serving = statuses.filter { groups[$0.application] != nil }
+
+        let statuses = try await read(ending, wait)
+        let serving = statuses.filter { servingPods[$0.application] != nil }
         try await checkSurvivors(of: serving, wait)
         releaseAbandoned(serving)
+
         var held: [String: Held] = state.withLock { state in
             var held: [String: Held] = [:]
             for status in serving {
-                held.merge(reserveAndHold(groups[status.application] ?? [], status, on: wait.node, in: &state)) { first, _ in first }
+                let pods = servingPods[status.application] ?? []
+                let staying = reserveAndHold(pods, status, on: wait.node, in: &state)
+                held.merge(staying) { first, _ in first }
             }
             return held
         }
+
         for (uid, item) in held.sorted(by: { $0.key < $1.key }) {
-            held[uid]?.obstacle = try await addressing(item.obstacle, wait) ?? item.obstacle
+            let addressed = try await addressing(item.obstacle, wait)
+            held[uid]?.obstacle = addressed ?? item.obstacle
         }
         return Verdict(statuses: statuses.keyed(by: \.application), held: held)
     }
@@ -47,30 +64,34 @@ extension ApplicationGuard {
         _ pods: [PodObservation], _ status: ApplicationStatus, on node: String, in state: inout State
     ) -> [String: Held] {
         func holdingAll(because problem: String, isProgressing: Bool) -> [String: Held] {
-            Dictionary(uniqueKeysWithValues: pods.map { ($0.uid, Held(obstacle: .pods(status, problem, isProgressing: isProgressing))) })
+            let held = Held(obstacle: .pods(status, problem, isProgressing: isProgressing))
+            return Dictionary(uniqueKeysWithValues: pods.map { ($0.uid, held) })
         }
+
         let application = status.application
-        if let other = state.ledger.earlierHolder(of: status, before: node), !isAnnounced(application, on: node) {
+        let mayGoDown = isAnnounced(application, on: node)
+        if let other = state.ledger.earlierHolder(of: status, before: node), !mayGoDown {
             return holdingAll(because: Self.turnProblem(status, first: other), isProgressing: !state.failed.contains(other))
         }
+
         state.ledger.reserve(pods, status, on: node)
         if state.ledger.nodesWithoutKubelet.contains(node), state.earlierPods[node]?[application] == nil {
             state.earlierPods[node, default: [:]][application] = status.pods.map { Set($0.map(\.uid)) }
         }
-        guard !isAnnounced(application, on: node) else { return [:] }
+        guard !mayGoDown else { return [:] }
+
         if status.isReplacingMembers, workingNodes.contains(node) {
             return holdingAll(because: "\(application) is rolling out, and may end another member at any moment", isProgressing: true)
         }
-        // A replacement may have to wait for a node that this run has cordoned.
-        let isBusy = state.ledger.hasReservations(besides: state.failed.union([node]))
-        let due = Set(pods.map(\.uid))
-        let hasStayingPod = status.pods?.contains { $0.node == node && state.ledger.isUp($0) && !due.contains($0.uid) } == true
-        let last = state.ledger.isLast(status, on: node) && !hasStayingPod ? pods.max { $0.name < $1.name } : nil
+
+        let isBusy = state.isBusy(besides: node)
+        let last = lastReadyPod(among: pods, status, on: node, in: state.ledger)
         let usual = harmed.entries[application]?.ready ?? 0
         var held: [String: Held] = [:]
         for pod in pods {
             if pod.uid == last?.uid {
-                held[pod.uid] = Held(obstacle: .pods(status, Self.lastPodProblem(status, on: node), isProgressing: isBusy), isLast: true)
+                let problem = Self.lastPodProblem(status, on: node)
+                held[pod.uid] = Held(obstacle: .pods(status, problem, isProgressing: isBusy), isLast: true)
             } else if let problem = state.ledger.claimTurn(of: pod, status, usual: usual) {
                 held[pod.uid] = Held(obstacle: .pods(status, problem, isProgressing: isBusy))
             }
@@ -78,19 +99,42 @@ extension ApplicationGuard {
         return held
     }
 
+    /// Returns the due pod that has to keep the application up, or nil if another pod does that, here or on another node.
+    private func lastReadyPod(
+        among due: [PodObservation], _ status: ApplicationStatus, on node: String, in ledger: PodLedger
+    ) -> PodObservation? {
+        guard ledger.isLast(status, on: node) else { return nil }
+
+        let dueUIDs = Set(due.map(\.uid))
+        let readyHere = (status.pods ?? []).lazy.filter { $0.node == node && ledger.isUp($0) }
+        guard readyHere.allSatisfy({ dueUIDs.contains($0.uid) }) else { return nil }
+        return due.max { $0.name < $1.name }
+    }
+
     /// Returns whether an unready pod belongs to an application that has fewer ready pods than it needs, and had them earlier in the
     /// change. A drain causes that itself, when it evicts something that the application depends on.
     func isInterrupted(_ pod: PodObservation, _ status: ApplicationStatus) -> Bool {
         let application = status.application
         // The pod has become ready since the caller read it, and must not count as the one that keeps the application up.
-        if status.pods?.contains(where: { $0.uid == pod.uid && $0.isServing }) == true { return true }
+        if status.pods?.contains(where: { $0.uid == pod.uid && $0.isServing }) == true {
+            return true
+        }
         guard pod.phase == "Running", workingNodes.contains(pod.node ?? ""), let pods = status.pods else { return false }
         guard status.wanted > 0, !application.isDaemonSet, announced[application] == nil else { return false }
-        let (ready, readyInThisRun) = state.withLock { (pods.count(where: $0.ledger.isUp), $0.ledger.usualCount(of: application)) }
-        // A killed run leaves its baseline, or at least its rollout.
-        let entry = harmed.entries[application]
-        let readyInEarlierRun = entry?.isReplacement(pod) == false ? entry?.ready ?? 0 : 0
-        let usual = max(readyInThisRun, readyInEarlierRun, status.policy.replacedPod == pod.uid ? 1 : 0)
-        return ready < min(usual, max(1, status.needs.minimum(usual: usual)))
+
+        let (ready, readyInThisRun) = state.withLock { state in
+            (pods.count(where: state.ledger.isUp), state.ledger.usualCount(of: application))
+        }
+        let usual = max(readyInThisRun, readyInEarlierRun(with: pod, status))
+        let needed = max(1, status.needs.minimum(usual: usual))
+        return ready < usual && ready < needed
+    }
+
+    /// Returns how many ready pods the application is known to have had while it had this pod. A killed run leaves its baseline, or at
+    /// least its rollout.
+    private func readyInEarlierRun(with pod: PodObservation, _ status: ApplicationStatus) -> Int {
+        let byRollout = status.policy.replacedPod == pod.uid ? 1 : 0
+        guard let entry = harmed.entries[status.application], !entry.isReplacement(pod) else { return byRollout }
+        return max(entry.ready, byRollout)
     }
 }

@@ -9,6 +9,9 @@ import Synchronization
 /// - No step takes an application below the minimum of its `Availability`.
 /// - A node isn't done until the pods that it ended are ready again.
 ///
+/// A drain meets the guard three times. Before the cordon, `reserve` waits for the node's turn. Before each eviction, `verdict` holds back
+/// the pods that can't be spared. Afterwards, `settle` waits for their replacements, and lets other nodes have their turn.
+///
 /// `HarmedApplications` holds the run to what was available before earlier runs of the same change.
 package final class ApplicationGuard: Sendable {
     /// The way in which a step ends a node's pods.
@@ -41,6 +44,21 @@ package final class ApplicationGuard: Sendable {
         var earlierPods: [String: [Application: Set<String>]] = [:]
         /// Requested, and replaced, whenever a reservation or a restart ends.
         var change = Interrupt()
+
+        fileprivate var turnSignature: TurnSignature {
+            TurnSignature(releases: ledger.releases, failures: failed.count, needsRoom: needsRoom, restarts: restarting.count)
+        }
+
+        /// Returns whether another node is still moving pods. A replacement may have to wait for that node, because it is cordoned.
+        func isBusy(besides node: String) -> Bool { ledger.hasReservations(besides: failed.union([node])) }
+    }
+
+    /// A summary of the state that changes whenever a waiting step's turn may have come.
+    fileprivate struct TurnSignature: Equatable {
+        let releases: Int
+        let failures: Int
+        let needsRoom: String?
+        let restarts: Int
     }
 
     let returnPoints: ReturnPoints
@@ -73,29 +91,38 @@ package final class ApplicationGuard: Sendable {
     package init?(for plan: Plan, seen: Observation?, baseline: Baseline?, drain: DrainOverrides, failedStarts: Set<String> = []) {
         guard drain.skipsPodWait != true, !plan.takesClusterDown else { return nil }
         func machines(where passes: (MachineCondition) -> Bool) -> Set<String> { seen?.machines(where: passes) ?? [] }
-        // No container has survived the stop, whatever the API still shows.
-        let running = machines { $0.power == .running }.subtracting(failedStarts.intersection(machines(where: \.lacksKubelet)))
-        let nodes = seen?.cluster.api.status == .ready ? seen?.cluster.nodes ?? [] : []
-        returnPoints = ReturnPoints(plan)
-        servingNodes = machines(where: \.runsPods).intersection(nodes.map(\.name))
+        let isAPIReady = seen?.cluster.api.status == .ready
+        let nodes = isAPIReady ? (seen?.cluster.nodes ?? []) : []
+        let workload = seen?.cluster.workload
+
         isForced = drain.isForced == true
-        announced = Dictionary(
-            (plan.outages ?? []).filter { [.noOtherNode, .nowhereToGo].contains($0.cause) && !$0.needsConsent }
-                .map { ($0.application, $0) },
-            uniquingKeysWith: { first, _ in first })
-        singlePodOutages = (plan.outages ?? []).filter { $0.cause == .singleReplica }.keyed(by: \.application)
+        onlyEvicts = drain.onlyEvicts == true
+        returnPoints = ReturnPoints(plan)
+        harmed = HarmedApplications(baseline, pods: workload?.pods)
+        allowedDisruptions = workload?.allowedDisruptions ?? [:]
+
+        let outages = plan.outages ?? []
+        let unavoidable = outages.filter { [.noOtherNode, .nowhereToGo].contains($0.cause) && !$0.needsConsent }
+        announced = Dictionary(unavoidable.map { ($0.application, $0) }, uniquingKeysWith: { first, _ in first })
+        singlePodOutages = outages.filter { $0.cause == .singleReplica }.keyed(by: \.application)
         nodesWithOutages = Set([announced, singlePodOutages].flatMap(\.values).flatMap(\.nodes))
         startingFirst = Set(plan.startsFirst ?? [])
-        onlyEvicts = drain.onlyEvicts == true
-        let known = Set((seen?.cloud.machines ?? []).map(\.name)).union(plan.targets(of: .deleteMachine))
-        let withoutKubelet = servingNodes.intersection(machines(where: \.lacksKubelet))
-        harmed = HarmedApplications(baseline, pods: seen?.cluster.workload?.pods)
-        reachedMachines = machines { $0.power == .running && $0.login == .works }
+
+        servingNodes = machines(where: \.runsPods).intersection(nodes.map(\.name))
         workingNodes = servingNodes.intersection(machines(where: \.isWorking))
+        reachedMachines = machines { $0.power == .running && $0.login == .works }
         begunNodes = Set(nodes.filter { $0.annotations[DesiredNode.cordonAnnotation] != nil }.map(\.name))
-        allowedDisruptions = seen?.cluster.workload?.allowedDisruptions ?? [:]
+
+        let withoutKubelet = machines(where: \.lacksKubelet)
+        // No container has survived the stop, whatever the API still shows.
+        let withoutContainers = failedStarts.intersection(withoutKubelet)
+        let running = machines { $0.power == .running }.subtracting(withoutContainers)
+        let inCloud = seen?.cloud.machines ?? []
+        let known = Set(inCloud.map(\.name)).union(plan.targets(of: .deleteMachine))
         let ledger = PodLedger(
-            stoppedNodes: known.subtracting(running), nodesWithoutKubelet: withoutKubelet, pods: seen?.cluster.workload?.pods ?? [])
+            stoppedNodes: known.subtracting(running),
+            nodesWithoutKubelet: servingNodes.intersection(withoutKubelet),
+            pods: workload?.pods ?? [])
         state = Mutex(State(ledger: ledger, undrained: Dictionary(uniqueKeysWithValues: returnPoints.drained.map { ($0, []) })))
     }
 
@@ -103,7 +130,12 @@ package final class ApplicationGuard: Sendable {
     package func track(_ event: RunEvent) {
         guard event.kind == .stepFailed || event.kind == .stepSkipped else { return }
         guard let name = event.address?.machine else { return }
-        change { $0.failed.formUnion([name] + [returnPoints.predecessors[name]].compactMap(\.self)) }
+        change { state in
+            state.failed.insert(name)
+            if let predecessor = returnPoints.predecessors[name] {
+                state.failed.insert(predecessor)
+            }
+        }
     }
 
     func applications(on node: String) -> Set<Application> { state.withLock { $0.ledger.applications(on: node) } }
@@ -122,30 +154,35 @@ package final class ApplicationGuard: Sendable {
 
     /// Returns whether the application has a single pod, which may stay on the node until it is known to work elsewhere.
     func protectsSinglePod(of status: ApplicationStatus, on node: String) -> Bool {
-        status.wanted == 1 && !status.application.isDaemonSet && !onlyEvicts && workingNodes.contains(node)
-            && announced[status.application] == nil
+        guard status.wanted == 1, !status.application.isDaemonSet else { return false }
+        guard !onlyEvicts, workingNodes.contains(node) else { return false }
+        return announced[status.application] == nil
     }
 
     func promise(to application: Application) -> PodMove.Promise {
-        if startingFirst.contains(application) { return .startsFirst }
+        if startingFirst.contains(application) {
+            return .startsFirst
+        }
         return singlePodOutages[application] == nil ? .nothing : .downtime
     }
 
     /// Returns whether a rollout is likely to replace the pod, so that it needs room on another node.
     func mayStartFirst(_ pod: PodObservation, _ status: ApplicationStatus, _ wait: ApplicationWait) -> Bool {
-        protectsSinglePod(of: status, on: wait.node) && promise(to: status.application) != .downtime && wait.uses(\.startFirst)
-            && status.policy.obstacle(toReplacing: pod, among: status.activePods, budgets: []) == nil
+        guard protectsSinglePod(of: status, on: wait.node) else { return false }
+        guard promise(to: status.application) != .downtime, wait.uses(\.startFirst) else { return false }
+        return status.policy.obstacle(toReplacing: pod, among: status.activePods, budgets: []) == nil
     }
 
     /// Changes the state, and wakes the steps that wait for their turn if that may have come.
     func change<Value>(_ body: (inout State) -> Value) -> Value {
         let (value, signal) = state.withLock { state in
-            let before = (state.ledger.releases, state.failed.count, state.needsRoom, state.restarting.count)
+            let before = state.turnSignature
             let value = body(&state)
-            let after = (state.ledger.releases, state.failed.count, state.needsRoom, state.restarting.count)
-            guard before != after else { return (value, Interrupt?.none) }
-            defer { state.change = Interrupt() }
-            return (value, state.change)
+            guard state.turnSignature != before else { return (value, Interrupt?.none) }
+
+            let signal = state.change
+            state.change = Interrupt()
+            return (value, signal)
         }
         signal?.request()
         return value
@@ -153,13 +190,21 @@ package final class ApplicationGuard: Sendable {
 
     /// - Parameter ending: the number of each application's pods that the caller is about to end.
     func read(_ ending: [Application: Int], _ wait: ApplicationWait) async throws -> [ApplicationStatus] {
-        let discounts = state.withLock { state in ending.map { ($0.key, $0.value + state.ledger.reservedCount(of: $0.key)) } }
-        return try await discounts.sorted { $0.0 < $1.0 }
-            .concurrentMap(atOnce: 8) { try await ApplicationStatus.read($0.0, discounting: $0.1, from: wait.cluster) }
-            .compactMap { found in
-                guard var status = found else { return nil }
-                status.needs.allowedDisruptions = allowedDisruptions[status.application]
-                return status.proven(since: harmed.entries[status.application], now: Int(wait.context.run.now().timeIntervalSince1970))
+        let discounts = state.withLock { state in
+            ending.map { application, count in
+                (application: application, count: count + state.ledger.reservedCount(of: application))
             }
+        }
+        let ordered = discounts.sorted { $0.application < $1.application }
+        let statuses = try await ordered.concurrentMap(atOnce: 8) { discount in
+            try await ApplicationStatus.read(discount.application, discounting: discount.count, from: wait.cluster)
+        }
+
+        return statuses.compactMap { found in
+            guard var status = found else { return nil }
+            status.needs.allowedDisruptions = allowedDisruptions[status.application]
+            let now = Int(wait.context.run.now().timeIntervalSince1970)
+            return status.proven(since: harmed.entries[status.application], now: now)
+        }
     }
 }

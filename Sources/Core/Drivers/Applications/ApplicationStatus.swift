@@ -47,40 +47,61 @@ package struct ApplicationStatus: Sendable {
         let owner = try await cluster.owner(of: application)
         var status = Self(needs: Availability(of: application, wanted: 0), policy: RolloutPolicy(of: application, controller: owner))
         guard owner?["metadata"]?["annotations"]?[Application.exemptionAnnotation]?.text != "true" else { return nil }
+
         var labels: [String: String] = [:]
         if application.path != nil {
             guard let owner else { return nil }
-            let spec = owner["spec"]
-            let counts = owner["status"]
-            status.needs.wanted = application.isDaemonSet ? counts?["desiredNumberScheduled"]?.number ?? 0 : Rollout(owner).wanted
-            status.needs.minReadySeconds = spec?["minReadySeconds"]?.number ?? 0
-            status.needs.isOrdered = spec?["podManagementPolicy"] == "OrderedReady"
-            status.templateSpec = spec?["template"]?["spec"]
-            status.reportedReady = counts?[application.isDaemonSet ? "numberAvailable" : "availableReplicas"]?.number ?? 0
+            status.readFields(of: owner)
+            let hasFewPods = status.reportedReady <= listedPods + discounting
             // The count lags, which won't do where a single member matters.
-            guard status.reportedReady <= listedPods + discounting || application.kind == "StatefulSet" else { return status }
-            labels = spec?["selector"]?["matchLabels"]?.members.compactMapValues(\.text) ?? [:]
+            guard hasFewPods || application.kind == "StatefulSet" else { return status }
+            labels = owner["spec"]?["selector"]?["matchLabels"]?.members.compactMapValues(\.text) ?? [:]
         }
-        let pods = try await cluster.pods(namespace: application.namespace, labels: labels)
-            .filter { $0.application == application && !$0.isFinished }
+
+        let listed = try await cluster.pods(namespace: application.namespace, labels: labels)
+        let pods = listed.filter { $0.application == application && !$0.isFinished }
         status.pods = pods
+
         if application.path == nil {
             guard owner != nil || !pods.isEmpty else { return nil }
-            let replicas: Int? = if let owner { try await cluster.replicas(of: application, owner: owner) } else { nil }
-            // An operator may run helpers besides its replicas.
-            status.needs.wanted = replicas.map { max($0, pods.count { !$0.isEnding }) } ?? pods.count
-            status.isCountGuessed = replicas == nil
+            if let owner, let replicas = try await cluster.replicas(of: application, owner: owner) {
+                // An operator may run helpers besides its replicas.
+                status.needs.wanted = max(replicas, pods.count { !$0.isEnding })
+            } else {
+                status.needs.wanted = pods.count
+                status.isCountGuessed = true
+            }
         }
+
         // Placeholders are meant to be left without room.
-        if pods.contains(where: { $0.isPlaceholder && $0.isUnschedulable }) { status.needs = Availability(of: application, wanted: 0) }
+        if pods.contains(where: { $0.isPlaceholder && $0.isUnschedulable }) {
+            status.needs = Availability(of: application, wanted: 0)
+        }
         return status
+    }
+
+    /// Copies what a built-in controller says about its pods.
+    private mutating func readFields(of controller: JSONValue) {
+        let spec = controller["spec"]
+        let counts = controller["status"]
+        if application.isDaemonSet {
+            needs.wanted = counts?["desiredNumberScheduled"]?.number ?? 0
+            reportedReady = counts?["numberAvailable"]?.number ?? 0
+        } else {
+            needs.wanted = Rollout(controller).wanted
+            reportedReady = counts?["availableReplicas"]?.number ?? 0
+        }
+        needs.minReadySeconds = spec?["minReadySeconds"]?.number ?? 0
+        needs.isOrdered = spec?["podManagementPolicy"] == "OrderedReady"
+        templateSpec = spec?["template"]?["spec"]
     }
 
     /// Returns the status with only those pods as ready that have proven it for long enough.
     func proven(since baseline: Baseline.Entry?, now: Int) -> Self {
         var status = self
         for (index, pod) in (pods ?? []).enumerated() where pod.isServing {
-            guard let doubt = needs.doubt(about: pod, isReplacement: baseline?.isReplacement(pod) == true, now: now) else { continue }
+            let isReplacement = baseline?.isReplacement(pod) == true
+            guard let doubt = needs.doubt(about: pod, isReplacement: isReplacement, now: now) else { continue }
             status.pods?[index].isReady = false
             status.doubts[pod.uid] = doubt
         }
@@ -91,25 +112,48 @@ package struct ApplicationStatus: Sendable {
     /// - Parameter controller: the controller of the pods, whose events explain why it can't create one.
     package func explaining(_ problem: String, controller: PodObservation.Controller? = nil, cluster: any ClusterAccess) async -> String {
         let pod = unreadyPod
-        if let stuckPod, pod == nil || pod?.uid == stuckPod.uid { return problem }
-        let (kind, name) = pod.map { ("Pod", $0.name) } ?? (controller?.kind ?? application.kind, controller?.name ?? application.name)
-        // A pod keeps its events about scheduling after it has found a node. Kubelet follows a pull's cause with a bare error code.
-        let event = (try? await cluster.events(kind: kind, name: name))?.last {
-            $0.hasPrefix("Warning ") && (pod?.node == nil || !$0.hasPrefix("Warning FailedScheduling"))
-                && !["Error: ErrImagePull", "Error: ImagePullBackOff"].contains(where: $0.hasSuffix)
+        if let stuckPod, pod == nil || pod?.uid == stuckPod.uid {
+            return problem
         }
-        let reported: String? = event.map { String($0.dropFirst("Warning ".count)) } ?? pod?.waiting ?? pod?.details?.unschedulable
-        let reason = (doubts[pod?.uid ?? ""] ?? reported).map { ": \(TerminalText.clean($0))" }
+
+        let (kind, name) =
+            if let pod {
+                ("Pod", pod.name)
+            } else if let controller {
+                (controller.kind, controller.name)
+            } else {
+                (application.kind, application.name)
+            }
+        let events = try? await cluster.events(kind: kind, name: name)
+        let warning = Self.lastWarning(among: events ?? [], isScheduled: pod?.node != nil)
+        let reported = warning ?? pod?.waiting ?? pod?.details?.unschedulable
+        let cause = doubts[pod?.uid ?? ""] ?? reported
+
+        let reason = cause.map { ": \(TerminalText.clean($0))" }
         guard let pod else { return problem + (reason ?? "") }
         return "\(problem); \(pod.title)\(reason ?? " isn't ready")"
+    }
+
+    /// Returns the text of the last warning that still explains something.
+    private static func lastWarning(among events: [String], isScheduled: Bool) -> String? {
+        let event = events.last { event in
+            // A pod keeps its events about scheduling after it has found a node.
+            let isOutdated = isScheduled && event.hasPrefix("Warning FailedScheduling")
+            // Kubelet follows a pull's cause with a bare error code.
+            let isBareCode = event.hasSuffix("Error: ErrImagePull") || event.hasSuffix("Error: ImagePullBackOff")
+            return event.hasPrefix("Warning ") && !isOutdated && !isBareCode
+        }
+        return event.map { String($0.dropFirst("Warning ".count)) }
     }
 
     /// Returns an error that explains `problem`, and how to get past it.
     package func refusal(
         doing: String, problem: String, controller: PodObservation.Controller?, state: ClusterState, cluster: any ClusterAccess
     ) async -> SlipwayError {
-        var error = await SlipwayError(.refused, doing: doing, cause: explaining(problem, controller: controller, cluster: cluster))
-            .explainingCrash(among: pods?.filter { !$0.isReady && !$0.isEnding } ?? [], state: state)
+        let cause = await explaining(problem, controller: controller, cluster: cluster)
+        let unready = pods?.filter { !$0.isReady && !$0.isEnding } ?? []
+        var error = SlipwayError(.refused, doing: doing, cause: cause).explainingCrash(among: unready, state: state)
+
         let remedy: Advice = stuckPod?.node.map { Self.remedy(forDownNode: $0, in: state) + ";" } ?? "fix that,"
         error.hint =
             "\(remedy) then run the same command again; \(consent: .skipPodWait) continues without protecting applications; "
@@ -137,20 +181,28 @@ extension Application {
 
 extension ClusterAccess {
     fileprivate func owner(of application: Application) async throws -> JSONValue? {
-        if let path = application.path { return try await get(path: path) }
+        if let path = application.path {
+            return try await get(path: path)
+        }
         let metadata: JSONValue = ["name": .string(application.name), "namespace": .string(application.namespace)]
         return try await get(["apiVersion": .string(application.apiVersion), "kind": .string(application.kind), "metadata": metadata])
     }
 
     /// Returns a custom resource's `spec.replicas`, or else that of its scale subresource.
     fileprivate func replicas(of application: Application, owner: JSONValue) async throws -> Int? {
-        if let replicas = owner["spec"]?["replicas"]?.number { return replicas }
+        if let replicas = owner["spec"]?["replicas"]?.number {
+            return replicas
+        }
+
         let group = "/apis/\(application.apiVersion)"
         let resources = try await get(path: group)?["resources"]?.elements ?? []
+        func hasScale(_ name: String) -> Bool { resources.contains { $0["name"]?.text == "\(name)/scale" } }
         let names = resources.filter { $0["kind"]?.text == application.kind }.compactMap { $0["name"]?.text }
-        guard let plural = names.first(where: { name in resources.contains { $0["name"]?.text == "\(name)/scale" } }) else { return nil }
+        guard let plural = names.first(where: hasScale) else { return nil }
+
+        let path = "\(group)/namespaces/\(application.namespace)/\(plural)/\(application.name)/scale"
+        guard let scale = try await get(path: path) else { return nil }
         // A scale omits a count of zero.
-        return try await get(path: "\(group)/namespaces/\(application.namespace)/\(plural)/\(application.name)/scale")
-            .map { $0["spec"]?["replicas"]?.number ?? 0 }
+        return scale["spec"]?["replicas"]?.number ?? 0
     }
 }

@@ -3,6 +3,9 @@ import Planning
 
 /// Passes each step through the guard for applications. Evictions pass through it one by one, in `ClusterDriver`.
 private struct ApplicationStepGuard: StepGuard {
+    /// The seconds for which a restart waits for the API, before it goes ahead unchecked.
+    private static let restartOutageTimeout = 30.0
+
     let cluster: ClusterDriver
     let applications: ApplicationGuard
 
@@ -12,27 +15,55 @@ private struct ApplicationStepGuard: StepGuard {
         switch step.podEffect {
         case .announcesDrain:
             let wait = try await cluster.wait(on: node, context)
-            try await applications.reserve(try await wait.workingNode()?.pods ?? [], for: .drain, wait)
+            let pods = try await wait.workingNode()?.pods ?? []
+            try await applications.reserve(pods, for: .drain, wait)
         case .terminates where points.drained.contains(node) && applications.isUp(node):
             try await applications.checkStop(cluster.wait(on: node, context))
         case .restarts where applications.servingNodes.contains(node) && !points.drained.contains(node):
             return try await restart(step, in: context, by: next)
         case .terminates, .restarts, .evicts, .none: break
         }
-        // Without a surge, the deletion makes way for the machine that the pods need.
-        if step.action.name == .deleteMachine, applications.harmed.hasSuspects, applications.reachedMachines.contains(node),
-            !points.replacedLater.contains(node)
-        {
+
+        if deletesWhileHarmed(step) {
             try await applications.harmed.awaitRecovery(cluster.wait(on: node, context))
         }
+
+        let isPartOfDrain = [.cordonNode, .drainNode].contains(step.action.name)
         let outcome: StepOutcome
         do {
             outcome = try await next()
-        } catch  where [.cordonNode, .drainNode].contains(step.action.name) && (error as? SlipwayError)?.retry != .transient {
+        } catch  where isPartOfDrain && (error as? SlipwayError)?.retry != .transient {
             applications.change { _ = $0.abandoned.insert(node) }
             throw error
         }
-        if step.terminatesPods { applications.recordDown(node) }
+        recordEffects(of: step)
+
+        if step.action.name == .deleteNode, points.removed.contains(node) {
+            try await applications.finishRemoval(cluster.wait(on: node, context))
+        }
+        for returning in points.nodes(returningAfter: step) where !applications.applications(on: returning).isEmpty {
+            // A DaemonSet's status counts a new node only a moment after it is admitted.
+            if returning != node {
+                try await context.run.pause(.seconds(1))
+            }
+            try await applications.settle(applications.applications(on: returning), cluster.wait(on: returning, context))
+        }
+        return outcome
+    }
+
+    /// Returns whether the step deletes a machine that harmed applications may still need.
+    private func deletesWhileHarmed(_ step: Step) -> Bool {
+        guard step.action.name == .deleteMachine, applications.harmed.hasSuspects else { return false }
+        // Without a surge, the deletion makes way for the machine that the pods need.
+        let makesWay = applications.returnPoints.replacedLater.contains(step.machineName)
+        return applications.reachedMachines.contains(step.machineName) && !makesWay
+    }
+
+    private func recordEffects(of step: Step) {
+        let node = step.machineName
+        if step.terminatesPods {
+            applications.recordDown(node)
+        }
         if step.action.name == .admitNode {
             applications.recordUp(node)
             applications.recordKubeletStarted(on: node)
@@ -40,21 +71,12 @@ private struct ApplicationStepGuard: StepGuard {
         if case .machine(.startServices(let services)) = step.action, services.contains(.kubelet) {
             applications.recordKubeletStarted(on: node)
         }
-        if step.action.name == .deleteNode, points.removed.contains(node) {
-            try await applications.finishRemoval(cluster.wait(on: node, context))
-        }
-        for node in points.nodes(returningAfter: step) where !applications.applications(on: node).isEmpty {
-            // A DaemonSet's status counts a new node only a moment after it is admitted.
-            if node != step.machineName { try await context.run.pause(.seconds(1)) }
-            try await applications.settle(applications.applications(on: node), cluster.wait(on: node, context))
-        }
-        return outcome
     }
 
     private func restart(_ step: Step, in context: StepContext, by next: () async throws -> StepOutcome) async throws -> StepOutcome {
         let node = step.machineName
         var wait = try await cluster.wait(on: node, context)
-        wait.outageTimeout = 30
+        wait.outageTimeout = Self.restartOutageTimeout
         do {
             if let (observed, pods) = try await wait.workingNode() {
                 try refuseRejection(of: pods, on: observed, state: wait.state)
@@ -64,6 +86,7 @@ private struct ApplicationStepGuard: StepGuard {
             // The new files may be what brings the API back.
             context.progress("continuing without checking the node's pods: \(error.cause)")
         }
+
         let reserved = applications.applications(on: node)
         let outcome: StepOutcome
         do {
@@ -73,6 +96,7 @@ private struct ApplicationStepGuard: StepGuard {
             applications.forget(reserved, on: node, areLost: false)
             throw error
         }
+
         guard !reserved.isEmpty else { return outcome }
         if outcome == .changed {
             // Until a restarted kubelet has reported on its pods, they show their old status.
@@ -84,15 +108,15 @@ private struct ApplicationStepGuard: StepGuard {
     }
 
     private func refuseRejection(of pods: [PodObservation], on node: NodeObservation, state: ClusterState) throws {
-        guard let machine = state.machines[node.name],
-            let rejection = KubeletAdmission(of: machine.design, in: state.desired.spec).rejection(among: pods, on: node)
-        else { return }
+        guard let machine = state.machines[node.name] else { return }
+        let admission = KubeletAdmission(of: machine.design, in: state.desired.spec)
+        guard let rejection = admission.rejection(among: pods, on: node) else { return }
+
+        let rejected = rejection.pods.map(\.title).joined(separator: ", ")
         throw SlipwayError(
             .refused, doing: "checking that kubelet can restart",
-            cause: "kubelet would reject \(rejection.pods.map(\.title).joined(separator: ", ")), because \(rejection.reason)",
-            hint:
-                "move the pods, or \(state.adviceToCorrectSpec); to allow the downtime: \(consent: .skipPodWait)"
-        )
+            cause: "kubelet would reject \(rejected), because \(rejection.reason)",
+            hint: "move the pods, or \(state.adviceToCorrectSpec); to allow the downtime: \(consent: .skipPodWait)")
     }
 }
 
@@ -102,8 +126,14 @@ extension ApplicationWait {
         let found = try await context.run.poll(every: .seconds(1), for: .seconds(outageTimeout), onTransientError: { _ in }) {
             try await cluster.pods(onNode: node)
         }
-        let pods = if let found { found } else { try await cluster.pods(onNode: node) }
-        guard pods.contains(where: \.isServing), let observed = try await cluster.node(node), observed.isReady else { return nil }
+        let pods =
+            if let found {
+                found
+            } else {
+                try await cluster.pods(onNode: node)
+            }
+        guard pods.contains(where: \.isServing) else { return nil }
+        guard let observed = try await cluster.node(node), observed.isReady else { return nil }
         return (observed, pods)
     }
 }
@@ -114,8 +144,8 @@ extension ClusterDriver {
 
     func wait(on node: String, _ context: StepContext) async throws -> ApplicationWait {
         let state = await context.state()
-        return ApplicationWait(
-            node: node, state: state, cluster: try await api.access(state), context: context, kubelets: kubelets,
-            drain: drainOptions(for: node, state: state))
+        let cluster = try await api.access(state)
+        let options = drainOptions(for: node, state: state)
+        return ApplicationWait(node: node, state: state, cluster: cluster, context: context, kubelets: kubelets, drain: options)
     }
 }

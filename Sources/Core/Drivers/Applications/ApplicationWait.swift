@@ -17,7 +17,8 @@ struct ApplicationWait: Sendable {
 
         /// The application whose pods have to become ready.
         var status: ApplicationStatus? {
-            if case .pods(let status, _, _, _) = self { status } else { nil }
+            guard case .pods(let status, _, _, _) = self else { return nil }
+            return status
         }
 
         var problem: String {
@@ -31,6 +32,9 @@ struct ApplicationWait: Sendable {
     private final class Explained: Sendable {
         let subjects = Mutex<Set<String>>([])
     }
+
+    /// The seconds for which a wait polls more often at first.
+    private static let quickPollingTime = 30.0
 
     private let explained = Explained()
     let node: String
@@ -59,6 +63,7 @@ struct ApplicationWait: Sendable {
         var lastAnswer = start
         var scheduling = SchedulingRetry()
         var rollouts = RolloutProgress()
+
         while true {
             do {
                 guard let obstacle = try await RunContext.waiting(check) else { return true }
@@ -70,36 +75,42 @@ struct ApplicationWait: Sendable {
                     lastAnswer = context.run.now()
                     continue
                 }
+
                 lastAnswer = context.run.now()
                 if !givesUp, let status = obstacle.status, let advance = rollouts.lastAdvance(of: status, now: lastAnswer) {
                     start = max(start, advance)
                 }
                 let waited = lastAnswer.timeIntervalSince(start)
-                if givesUp, waited >= Double(drain.timeout.value) { return false }
-                if !givesUp { try await refuseIfOverdue(obstacle, doing: doing, waited: waited) }
-                if let status = obstacle.status { try await scheduling.retryIfDue(status, waited: waited, self) }
+                if givesUp {
+                    guard waited < Double(drain.timeout.value) else { return false }
+                } else {
+                    try await refuseIfOverdue(obstacle, doing: doing, waited: waited)
+                }
+                if let status = obstacle.status {
+                    try await scheduling.retryIfDue(status, waited: waited, self)
+                }
             } catch let error as SlipwayError where error.retry == .transient {
                 guard context.run.now().timeIntervalSince(lastAnswer) < outageTimeout else { throw error }
                 lines.report(error.cause)
             }
-            try await context.run.pause(.seconds(context.run.now().timeIntervalSince(start) < 30 ? 1 : 3))
+
+            let hasJustBegun = context.run.now().timeIntervalSince(start) < Self.quickPollingTime
+            try await context.run.pause(.seconds(hasJustBegun ? 1 : 3))
         }
     }
 
     /// - Throws: `.refused` once the obstacle has lasted too long. A pod that is starting gets more time, as it may be pulling its image.
     func refuseIfOverdue(_ obstacle: Obstacle, doing: String, waited: TimeInterval) async throws {
         switch obstacle {
-        case .turn: return
-        case .delay(let problem, let left):
-            await explain(
-                doing, waited: waited, left: left ?? NewestPod.startTimeout - waited, wayOut: "--skip-pod-wait doesn't wait for pods"
-            ) { problem }
+        case .turn:
+            return
+        case .delay(let problem, let knownLeft):
+            let left = knownLeft ?? (NewestPod.startTimeout - waited)
+            await explain(doing, waited: waited, left: left, wayOut: "--skip-pod-wait doesn't wait for pods") { problem }
         case .final(let status, let problem):
             throw await status.refusal(doing: doing, problem: problem, controller: nil, state: state, cluster: cluster)
         case .pods(let status, let problem, let isProgressing, let controller):
-            let isStarting = isProgressing || status.pods?.contains { !$0.isReady && $0.isStarting } != false
-            let timeout = (isStarting ? ClusterDriver.pullTimeout : ClusterDriver.readyTimeout) / .seconds(1)
-            let left = min(timeout, podTimeLimit) + Double(status.needs.minReadySeconds) - waited
+            let left = timeout(for: status, isProgressing: isProgressing) - waited
             let controller = controller ?? status.pods?.first?.controller
             guard left > 0 else {
                 throw await status.refusal(doing: doing, problem: problem, controller: controller, state: state, cluster: cluster)
@@ -111,9 +122,18 @@ struct ApplicationWait: Sendable {
         }
     }
 
+    /// Returns the seconds that the application's pods get to become ready.
+    private func timeout(for status: ApplicationStatus, isProgressing: Bool) -> TimeInterval {
+        let mayHaveStartingPod = status.pods?.contains { !$0.isReady && $0.isStarting } ?? true
+        let limit = isProgressing || mayHaveStartingPod ? ClusterDriver.pullTimeout : ClusterDriver.readyTimeout
+        return min(limit / .seconds(1), podTimeLimit) + Double(status.needs.minReadySeconds)
+    }
+
     /// Says once why the step is still waiting, and for how long. Unlike progress, the message isn't cut off at the terminal's edge.
     func explain(_ subject: String, waited: TimeInterval, left: TimeInterval, wayOut: String, cause: () async -> String) async {
-        guard waited >= WaitNotice.delay, explained.subjects.withLock({ $0.insert(subject).inserted }) else { return }
+        guard waited >= WaitNotice.delay else { return }
+        let isFirstTime = explained.subjects.withLock { $0.insert(subject).inserted }
+        guard isFirstTime else { return }
         context.warn(WaitNotice.text("\(node) is waiting: \(await cause())", left: left, wayOut: wayOut))
     }
 }

@@ -15,10 +15,14 @@ package struct Harm: Sendable {
     static func find(among entries: [Baseline.Entry], in cluster: any ClusterAccess, now: Date) async throws -> [Harm] {
         try await entries.concurrentMap(atOnce: 8) { entry -> Harm? in
             let found = try await ApplicationStatus.read(entry.application, discounting: entry.ready, from: cluster)
-            guard var status = found?.proven(since: entry, now: Int(now.timeIntervalSince1970)), let pods = status.pods,
-                !pods.contains(where: { $0.traits?.allowsDowntime == true })
-            else { return nil }
-            if status.isCountGuessed { status.needs.wanted = max(status.wanted, entry.ready) }
+            guard var status = found?.proven(since: entry, now: Int(now.timeIntervalSince1970)) else { return nil }
+            guard let pods = status.pods else { return nil }
+            let isExempt = pods.contains { $0.traits?.allowsDowntime == true }
+            guard !isExempt else { return nil }
+
+            if status.isCountGuessed {
+                status.needs.wanted = max(status.wanted, entry.ready)
+            }
             return entry.isHarmed(pods: pods, wanted: status.wanted) ? Harm(status: status, entry: entry) : nil
         }.compactMap(\.self)
     }
@@ -28,7 +32,12 @@ extension Baseline {
     /// Returns the applications that are below the baseline.
     /// - Parameter pods: all pods of the cluster, if the caller has read them already.
     package func harms(among pods: [PodObservation]? = nil, in cluster: any ClusterAccess, now: Date) async throws -> [Harm] {
-        let all = if let pods { pods } else { try await cluster.pods(namespace: nil) }
+        let all =
+            if let pods {
+                pods
+            } else {
+                try await cluster.pods(namespace: nil)
+            }
         return try await Harm.find(among: suspects(among: all), in: cluster, now: now)
     }
 
@@ -37,8 +46,10 @@ extension Baseline {
         let all = pods.filter { !$0.isFinished }.byApplication
         return entries.filter { entry in
             let own = all[entry.application] ?? []
-            return entry.isHarmed(pods: own, wanted: entry.ready)
-                || own.contains { entry.isReplacement($0) && $0.traits?.hasRestarted == true }
+            if entry.isHarmed(pods: own, wanted: entry.ready) {
+                return true
+            }
+            return own.contains { entry.isReplacement($0) && $0.traits?.hasRestarted == true }
         }
     }
 }

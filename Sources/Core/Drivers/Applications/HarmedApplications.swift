@@ -18,17 +18,25 @@ final class HarmedApplications: Sendable {
         self.baseline = baseline
         let entries = baseline?.byApplication ?? [:]
         self.entries = entries
-        // An earlier run's replacements may be ready without having been so for long enough.
-        let replaced = (pods ?? []).compactMap { pod in pod.application.flatMap { entries[$0]?.isReplacement(pod) == true ? $0 : nil } }
+
+        let replaced = (pods ?? []).compactMap { pod -> Application? in
+            guard let application = pod.application, entries[application]?.isReplacement(pod) == true else { return nil }
+            return application
+        }
         movedEarlier = Set(replaced)
-        suspects = Mutex(Set((pods.flatMap { baseline?.suspects(among: $0) } ?? []).map(\.application) + replaced))
+
+        let belowBaseline = pods.flatMap { baseline?.suspects(among: $0) } ?? []
+        // An earlier run's replacements may be ready without having been so for long enough.
+        suspects = Mutex(Set(belowBaseline.map(\.application) + replaced))
         lowestPriority = pods?.map(\.priority).min() ?? 0
     }
 
     var hasSuspects: Bool { suspects.withLock { !$0.isEmpty } }
 
     func recordEvicted(_ pod: PodObservation) {
-        if pod.priority > lowestPriority { mayPreempt.withLock { $0 = true } }
+        if pod.priority > lowestPriority {
+            mayPreempt.withLock { $0 = true }
+        }
     }
 
     /// Looks for the victims of preemption, after the evicted pods have found their nodes.
@@ -36,7 +44,8 @@ final class HarmedApplications: Sendable {
     func findPreempted(_ wait: ApplicationWait, isReserved: @Sendable (Application) -> Bool) async throws {
         guard mayPreempt.withLock({ $0 }) else { return }
         try await wait.until("looking for preempted pods") {
-            let waiting = try await wait.cluster.pods(onNode: "").compactMap(\.application).filter { !isReserved($0) }
+            let unscheduled = try await wait.cluster.pods(onNode: "")
+            let waiting = unscheduled.compactMap(\.application).filter { !isReserved($0) }
             suspects.withLock { $0.formUnion(waiting) }
             return nil
         }
@@ -51,12 +60,13 @@ final class HarmedApplications: Sendable {
         do {
             try await wait.until("waiting for applications to recover from the change") { [wait] in
                 let open = suspects.withLock { $0 }
-                let found = try await Harm.find(
-                    among: open.sorted().compactMap { entries[$0] }, in: wait.cluster, now: wait.context.run.now())
-                suspects.withLock { $0.subtract(open.subtracting(found.map(\.entry.application))) }
-                return found.first { !isNodeLeaving || !$0.status.awaitsEmptyDomain }.map {
-                    .pods($0.status, $0.problem, isProgressing: false)
-                }
+                let openEntries = open.sorted().compactMap { entries[$0] }
+                let harms = try await Harm.find(among: openEntries, in: wait.cluster, now: wait.context.run.now())
+                let recovered = open.subtracting(harms.map(\.entry.application))
+                suspects.withLock { $0.subtract(recovered) }
+
+                guard let harm = harms.first(where: { !isNodeLeaving || !$0.status.awaitsEmptyDomain }) else { return nil }
+                return .pods(harm.status, harm.problem, isProgressing: false)
             }
         } catch let error as SlipwayError where error.code == .refused {
             throw error.addingWayBack(to: baseline, from: wait.state)
@@ -67,9 +77,9 @@ final class HarmedApplications: Sendable {
 extension SlipwayError {
     /// Adds the commands that take a resize back to the hint, if there are any.
     func addingWayBack(to baseline: Baseline?, from state: ClusterState) -> SlipwayError {
-        guard let back = (baseline ?? Baseline(sizesIn: state, towards: state.desired.spec)).wayBack(from: state.desired) else {
-            return self
-        }
+        let origin = baseline ?? Baseline(sizesIn: state, towards: state.desired.spec)
+        guard let back = origin.wayBack(from: state.desired) else { return self }
+
         var error = self
         error.hint = "\(hint ?? ""); \(back)"
         return error
@@ -81,10 +91,11 @@ extension ApplicationStatus {
     /// that Node is deleted.
     var awaitsEmptyDomain: Bool {
         let missing = (pods ?? []).filter { !$0.isReady && !$0.isEnding }
-        return isRunning && !missing.isEmpty
-            && missing.allSatisfy { pod in
-                pod.isUnschedulable && pod.traits?.rules?.spread.contains { !$0.honorsTaints } == true
-                    && pod.details?.unschedulable?.contains("topology spread") == true
-            }
+        guard isRunning, !missing.isEmpty else { return false }
+        return missing.allSatisfy { pod in
+            guard pod.isUnschedulable else { return false }
+            let countsDrainedNodes = pod.traits?.rules?.spread.contains { !$0.honorsTaints } == true
+            return countsDrainedNodes && pod.details?.unschedulable?.contains("topology spread") == true
+        }
     }
 }

@@ -17,12 +17,16 @@ struct NewestPod {
     init?(of status: ApplicationStatus, evicting pods: [PodObservation], now: Date, waited: TimeInterval) {
         // A pod on this node may be failing because of the node.
         guard let pod = status.needs.unreadyNewest(among: status.pods ?? []), pod.node != pods.first?.node else { return nil }
+
         let age = max(now.timeIntervalSince1970 - Double(pod.created), waited)
         let cannotStart = pod.predictsFailure(of: pods)
         let counts = "\(status.ready) of \(status.wanted) pods of \(status.application) are ready"
-        let left = (cannotStart && pod.isStarting ? Self.pullTimeout : Self.startTimeout) - age
+        let timeout = cannotStart && pod.isStarting ? Self.pullTimeout : Self.startTimeout
+        let left = timeout - age
+
         if left > 0 {
-            obstacle = .delay("\(counts), and \(pod.name) is starting" + (pod.waiting.map { ": \($0)" } ?? ""), left: left)
+            let detail = pod.waiting.map { ": \($0)" } ?? ""
+            obstacle = .delay("\(counts), and \(pod.name) is starting\(detail)", left: left)
         } else if cannotStart {
             obstacle = .final(status, "\(counts), and its new pods don't start")
         } else {

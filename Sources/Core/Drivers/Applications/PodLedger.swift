@@ -49,16 +49,21 @@ struct PodLedger: Sendable {
 
     func controller(of application: Application) -> PodObservation.Controller? { accounts[application]?.controller }
 
-    func reservedCount(of application: Application) -> Int { accounts[application]?.reserved.values.reduce(0) { $0 + $1.count } ?? 0 }
+    func reservedCount(of application: Application) -> Int {
+        guard let account = accounts[application] else { return 0 }
+        return account.reserved.values.reduce(0) { $0 + $1.count }
+    }
 
     /// Returns the other nodes that have reserved pods of the application.
     func holders(of application: Application, besides node: String) -> Set<String> {
-        Set((accounts[application]?.reserved ?? [:]).filter { $0.key != node && !$0.value.isEmpty }.keys)
+        let reserved = accounts[application]?.reserved ?? [:]
+        return Set(reserved.filter { $0.key != node && !$0.value.isEmpty }.keys)
     }
 
     /// Returns whether ending the node's pods would leave an application that wants several without a ready one.
     func isLast(_ status: ApplicationStatus, on node: String) -> Bool {
-        wanted(status) > 1 && available(status, to: node)?.contains { $0.node != node } == false
+        guard wanted(status) > 1, let ready = available(status, to: node) else { return false }
+        return ready.allSatisfy { $0.node == node }
     }
 
     /// Returns the node that goes first if this one has the application's last free pods and hasn't reserved them, because they became
@@ -76,9 +81,14 @@ struct PodLedger: Sendable {
         if let lower = status.needs.member(holdingUp: pod, among: pods) {
             return "\(status.application) wouldn't create \(pod.name) again until \(lower.name) is ready"
         }
+
         guard status.needs.losesOneAtATime else { return nil }
         let least = status.needs.minimum(usual: max(usual, account.expected))
-        guard pods.count(where: { isUp($0) && $0.uid != pod.uid && $0.uid != account.leaving }) >= least else {
+        let staying = pods.count { other in
+            let isLeaving = other.uid == pod.uid || other.uid == account.leaving
+            return isUp(other) && !isLeaving
+        }
+        guard staying >= least else {
             return "\(status.application) has no disruption budget, so \(least) of its \(status.wanted) members must stay ready"
         }
         accounts[status.application]?.leaving = pod.uid
@@ -94,8 +104,12 @@ struct PodLedger: Sendable {
     /// concern, so each pod that becomes ready lets exactly one node move on.
     func shortfall(_ status: ApplicationStatus, on node: String) -> (ready: Int, least: Int)? {
         guard let account = accounts[status.application] else { return nil }
-        let withoutRoom = min(unscheduled[status.application] ?? 0, status.pods?.count(where: \.isUnschedulable) ?? .max)
-        let least = min(account.expected, wanted(status) - withoutRoom) - account.pods(besides: node).count
+        let unscheduledAtPlanning = unscheduled[status.application] ?? 0
+        let unscheduledNow = status.pods?.count(where: \.isUnschedulable) ?? .max
+        let withoutRoom = min(unscheduledAtPlanning, unscheduledNow)
+        let attainable = min(account.expected, wanted(status) - withoutRoom)
+
+        let least = attainable - account.pods(besides: node).count
         let ready = available(status, to: node)?.count ?? status.reportedReady
         return ready < least ? (ready, least) : nil
     }
@@ -104,19 +118,34 @@ struct PodLedger: Sendable {
     /// ready before, or its replacement, or the replacement for a pod of another node.
     /// - Parameter existing: the UIDs of the pods that existed when the node's own had ended. Later ones replace those of other nodes.
     func startingReplacement(_ status: ApplicationStatus, on node: String, existing: Set<String>) -> PodObservation? {
-        guard let account = accounts[status.application], let pods = status.pods, let ready = available(status, to: node) else {
-            return nil
+        guard let account = accounts[status.application], let pods = status.pods else { return nil }
+        guard let ready = available(status, to: node) else { return nil }
+        func wasUnready(_ pod: PodObservation) -> Bool { account.unready[pod.uid] != nil }
+        let starting = pods.filter { pod in
+            let mayBecomeReady = !pod.isReady && !pod.isEnding && !pod.isUnschedulable
+            return mayBecomeReady && !wasUnready(pod)
         }
-        let starting = pods.filter { !$0.isReady && !$0.isEnding && !$0.isUnschedulable && account.unready[$0.uid] == nil }
+
+        // The pod that has become ready may replace one of another node.
         let reservedElsewhere = account.pods(besides: node).count
-        if reservedElsewhere > 0, let pod = starting.first(where: { existing.contains($0.uid) }) { return pod }
+        if reservedElsewhere > 0, let pod = starting.first(where: { existing.contains($0.uid) }) {
+            return pod
+        }
         guard ready.count + reservedElsewhere < wanted(status) else { return nil }
+
+        // It may be one that wasn't ready before.
+        if ready.contains(where: wasUnready) {
+            return starting.first
+        }
+
+        // It may replace one that wasn't ready before.
         let remaining = Set(pods.filter { !$0.isEnding }.map(\.uid))
-        if ready.contains(where: { account.unready[$0.uid] != nil }) { return starting.first }
         let replaced = account.unready.filter { !remaining.contains($0.key) }.values
-        // If one of the node's own pods had been unready for long, its replacement may never be ready either.
         return starting.first { pod in
-            replaced.contains { $0.node != node || Double(pod.created - $0.created) < NewestPod.startTimeout }
+            // If one of the node's own pods had been unready for long, its replacement may never be ready either.
+            replaced.contains { old in
+                old.node != node || Double(pod.created - old.created) < NewestPod.startTimeout
+            }
         }
     }
 
@@ -125,14 +154,20 @@ struct PodLedger: Sendable {
     mutating func reserve(_ pods: [PodObservation], _ status: ApplicationStatus, on node: String) {
         guard !nodesWithoutKubelet.contains(node) else { return }
         let ready = status.pods?.count(where: isUp) ?? status.reportedReady
-        let unready = status.pods?.filter { !isUp($0) }.map { ($0.uid, (node: $0.node, created: $0.created)) } ?? []
-        var account = accounts[status.application] ?? Account(expected: ready, unready: Dictionary(unready) { first, _ in first })
-        account.expected = max(account.expected, ready)
         usualCounts[status.application] = max(usualCount(of: status.application), ready)
+
+        var account = accounts[status.application] ?? newAccount(for: status, expecting: ready)
+        account.expected = max(account.expected, ready)
         account.controller = pods.first?.controller ?? account.controller
         account.reserved[node, default: []].formUnion(pods.map(\.uid))
         accounts[status.application] = account
         applicationsByNode[node, default: []].insert(status.application)
+    }
+
+    private func newAccount(for status: ApplicationStatus, expecting ready: Int) -> Account {
+        let unready = (status.pods ?? []).filter { !isUp($0) }
+        let entries = unready.map { ($0.uid, (node: $0.node, created: $0.created)) }
+        return Account(expected: ready, unready: Dictionary(entries) { first, _ in first })
     }
 
     mutating func recordEnded(_ pod: PodObservation) { ended.insert(pod.uid) }
@@ -143,14 +178,20 @@ struct PodLedger: Sendable {
         releases += 1
         accounts[application]?.reserved[node] = keepsExpectation ? [] : nil
         guard !keepsExpectation else { return }
+
         applicationsByNode[node]?.remove(application)
-        if applicationsByNode[node]?.isEmpty == true { applicationsByNode[node] = nil }
-        if accounts[application]?.reserved.isEmpty == true { accounts[application] = nil }
+        if applicationsByNode[node]?.isEmpty == true {
+            applicationsByNode[node] = nil
+        }
+        if accounts[application]?.reserved.isEmpty == true {
+            accounts[application] = nil
+        }
     }
 
     /// Frees the reservations of nodes that keep their remaining pods, once the application has made up for those that it lost there.
     mutating func releaseRecovered(_ status: ApplicationStatus, on nodes: Set<String>) {
-        for node in nodes where applications(on: node).contains(status.application) && shortfall(status, on: node) == nil {
+        for node in nodes where applications(on: node).contains(status.application) {
+            guard shortfall(status, on: node) == nil else { continue }
             release(status.application, on: node)
         }
     }
@@ -163,11 +204,16 @@ struct PodLedger: Sendable {
         ended.formUnion(lost)
         accounts[application]?.expected -= lost.count
         accounts[application]?.reserved[node] = reserved.subtracting(lost)
-        if lost == reserved { release(application, on: node) }
+        if lost == reserved {
+            release(application, on: node)
+        }
     }
 
     /// Returns whether ending the pod may cost its application something.
-    func mayServe(_ pod: PodObservation) -> Bool { pod.isServing && !ended.contains(pod.uid) && !stoppedNodes.contains(pod.node ?? "") }
+    func mayServe(_ pod: PodObservation) -> Bool {
+        guard pod.isServing else { return false }
+        return !ended.contains(pod.uid) && !stoppedNodes.contains(pod.node ?? "")
+    }
 
     /// Returns whether the pod can be relied on to keep its application up.
     func isUp(_ pod: PodObservation) -> Bool { mayServe(pod) && !nodesWithoutKubelet.contains(pod.node ?? "") }
@@ -180,6 +226,8 @@ struct PodLedger: Sendable {
 
     /// An operator may take a moment to replace a pod, and meanwhile seems to want fewer.
     private func wanted(_ status: ApplicationStatus) -> Int {
-        status.isCountGuessed ? max(status.wanted, accounts[status.application]?.expected ?? 0) : status.wanted
+        guard status.isCountGuessed else { return status.wanted }
+        let expected = accounts[status.application]?.expected ?? 0
+        return max(status.wanted, expected)
     }
 }

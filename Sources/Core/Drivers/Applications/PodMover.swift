@@ -47,16 +47,21 @@ struct PodMover {
         var cases: [Case] = []
         for pod in due {
             let status = pod.application.flatMap { verdict.statuses[$0] }
+            let held = verdict.held[pod.uid]
             var facts = PodMove.Facts(health(of: pod, status))
-            facts.isNeeded = verdict.held[pod.uid] != nil
-            if let status, [.ready, .interrupted].contains(facts.health) { facts.onlyPod = try await onlyPod(pod, status) }
-            cases.append(
-                Case(pod: pod, status: status, held: verdict.held[pod.uid], mayHaveRollout: mayHaveRollout(pod, status), facts: facts))
+            facts.isNeeded = held != nil
+            if let status, [.ready, .interrupted].contains(facts.health) {
+                facts.onlyPod = try await onlyPod(pod, status)
+            }
+            cases.append(Case(pod: pod, status: status, held: held, mayHaveRollout: mayHaveRollout(pod, status), facts: facts))
         }
+
         moving.formIntersection(all.filter { !$0.isEnding }.map(\.uid))
         moving.subtract(due.map(\.uid))
         moving.formUnion(cases.filter(\.isMoving).map(\.pod.uid))
-        for index in cases.indices { cases[index].facts.areOthersMoving = !moving.isEmpty }
+        for index in cases.indices {
+            cases[index].facts.areOthersMoving = !moving.isEmpty
+        }
         return cases
     }
 
@@ -64,18 +69,15 @@ struct PodMover {
     /// - Returns: nil if it is to be evicted now.
     /// - Throws: `.refused` if a single pod turns out not to work elsewhere, unless the drain is forced.
     mutating func advance(_ item: Case) async throws -> Kept? {
-        if item.mayHaveRollout, [.pullFirst, .evict].contains(item.move) { await rollouts.takeBack(item.pod) }
+        if item.mayHaveRollout, [.pullFirst, .evict].contains(item.move) {
+            await rollouts.takeBack(item.pod)
+        }
         guard let status = item.status else { return nil }
         do {
             return try await advance(item.pod, status, by: item.move, held: item.held)
         } catch var error as SlipwayError where error.code == .refused {
             guard !applications.isForced else { return Kept(reason: error.cause) }
-            let kubectl = wait.state.kubectl
-            let isPull = item.move == .pullFirst || status.application.kind != "Deployment"
-            let wayOut =
-                isPull
-                ? "to evict it anyway: \(status.application.exemption(using: kubectl))"
-                : "to evict it, and still wait for its replacement: \(status.application.startFirstOptOut(using: kubectl))"
+            let wayOut = wayToEvict(status.application, after: item.move)
             error.hint = "the old pod is still running; fix that, then run the same command again; \(wayOut)"
             throw error.addingWayBack(to: applications.harmed.baseline, from: wait.state)
         }
@@ -85,6 +87,14 @@ struct PodMover {
     mutating func cleanUp() async {
         await rollouts.finish()
         await pulls.cleanUp()
+    }
+
+    private func wayToEvict(_ application: Application, after failedMove: PodMove) -> String {
+        let kubectl = wait.state.kubectl
+        if failedMove == .pullFirst || application.kind != "Deployment" {
+            return "to evict it anyway: \(application.exemption(using: kubectl))"
+        }
+        return "to evict it, and still wait for its replacement: \(application.startFirstOptOut(using: kubectl))"
     }
 
     private mutating func advance(
@@ -107,7 +117,8 @@ struct PodMover {
         case .startFirst:
             return Kept(reason: try await rollouts.replace(pod, status))
         case .pullFirst:
-            return Kept(reason: try await pulls.pull(for: pod, of: status) ?? "its images are pulled")
+            let problem = try await pulls.pull(for: pod, of: status)
+            return Kept(reason: problem ?? "its images are pulled")
         case .evict:
             return nil
         }
@@ -116,25 +127,34 @@ struct PodMover {
     // MARK: Facts
 
     private func mayHaveRollout(_ pod: PodObservation, _ status: ApplicationStatus?) -> Bool {
-        if let status { return status.wanted == 1 && status.policy.replacedPod == pod.uid }
+        if let status {
+            return status.wanted == 1 && status.policy.replacedPod == pod.uid
+        }
         // The user may have exempted the application since, and then its controller wasn't read.
-        return pod.application?.kind == "Deployment" && (rollouts.hasBegun(for: pod) || applications.begunNodes.contains(wait.node))
+        guard pod.application?.kind == "Deployment" else { return false }
+        return rollouts.hasBegun(for: pod) || applications.begunNodes.contains(wait.node)
     }
 
     private mutating func health(of pod: PodObservation, _ status: ApplicationStatus?) -> PodMove.Health {
         guard let status, pod.traits?.allowsDowntime != true else { return .down }
-        if pod.isServing { return .ready }
-        if isTakingOver(pod, status), !rollouts.hasHadTime(toStart: pod) { return .takingOver }
-        if applications.isInterrupted(pod, status) { return .interrupted }
+        if pod.isServing {
+            return .ready
+        }
+        if isTakingOver(pod, status), !rollouts.hasHadTime(toStart: pod) {
+            return .takingOver
+        }
+        if applications.isInterrupted(pod, status) {
+            return .interrupted
+        }
         return mayRecover(pod, status) ? .undecided : .down
     }
 
     /// The plan may have seen the application during a short outage, such as a deploy of its database.
     private mutating func mayRecover(_ pod: PodObservation, _ status: ApplicationStatus) -> Bool {
-        guard !status.isRunning, applications.workingNodes.contains(wait.node), applications.announced[status.application] == nil else {
-            return false
-        }
+        guard !status.isRunning, applications.workingNodes.contains(wait.node) else { return false }
+        guard applications.announced[status.application] == nil else { return false }
         guard pod.phase == "Running", pod.isStarting, let since = pod.traits?.unreadySince else { return false }
+
         let unreadySeconds = wait.context.run.now().timeIntervalSince1970 - Double(since)
         // The second limit holds if the pod keeps restarting, or if the node's clock is ahead.
         return unreadySeconds < NewestPod.startTimeout && rollouts.secondsKept(pod) < NewestPod.startTimeout
@@ -143,32 +163,45 @@ struct PodMover {
     /// The controller ends the old pod as soon as the new one is ready, so an eviction could take the only one.
     private func isTakingOver(_ pod: PodObservation, _ status: ApplicationStatus) -> Bool {
         guard applications.protectsSinglePod(of: status, on: wait.node), status.progress == .progressing else { return false }
-        let isNew = status.activePods.contains { $0.uid != pod.uid && ($0.isServing || $0.created < pod.created) }
+        let isNew = status.activePods.contains { other in
+            guard other.uid != pod.uid else { return false }
+            return other.isServing || other.created < pod.created
+        }
         return isNew && pod.isStarting && pod.uid != status.policy.replacedPod
     }
 
     private func onlyPod(_ pod: PodObservation, _ status: ApplicationStatus) async throws -> PodMove.OnlyPod? {
         guard applications.protectsSinglePod(of: status, on: wait.node) else { return nil }
-        return PodMove.OnlyPod(
-            obstacle: try await obstacle(toReplacing: pod, status), promise: applications.promise(to: status.application),
-            needsPull: wait.uses(\.pullFirst) && !pulls.isDone(pod))
+        let obstacle = try await obstacle(toReplacing: pod, status)
+        let needsPull = wait.uses(\.pullFirst) && !pulls.isDone(pod)
+        return PodMove.OnlyPod(obstacle: obstacle, promise: applications.promise(to: status.application), needsPull: needsPull)
     }
 
     /// Returns nil if a new pod can start first now, whatever was the case when the plan was created.
     private func obstacle(toReplacing pod: PodObservation, _ status: ApplicationStatus) async throws -> RolloutPolicy.Obstacle? {
         let policy = status.policy
         let pods = status.activePods
-        if let obstacle = policy.obstacle(toReplacing: pod, among: pods, budgets: []) { return obstacle }
+        if let obstacle = policy.obstacle(toReplacing: pod, among: pods, budgets: []) {
+            return obstacle
+        }
         guard wait.uses(\.startFirst) else { return .turnedOff }
+
         let outage = applications.singlePodOutages[status.application]
         // Only the forecast knows whether a second pod has room, on a node and in its quota.
-        if let outage, outage.mayPass != true { return .noRoom }
+        if let outage, outage.mayPass != true {
+            return .noRoom
+        }
+
         // Once a second pod exists, neither a budget nor a quota can prevent it.
         guard pods.count == 1 else { return nil }
         let budgets = try await wait.cluster.disruptionBudgets(namespace: pod.namespace)
-        if let obstacle = policy.obstacle(toReplacing: pod, among: pods, budgets: budgets) { return obstacle }
+        if let obstacle = policy.obstacle(toReplacing: pod, among: pods, budgets: budgets) {
+            return obstacle
+        }
+
         guard outage != nil else { return nil }
-        return try await QuotaCheck(wait.cluster).rejection(ofCopyOf: pod) == nil ? nil : .quota
+        let rejection = try await QuotaCheck(wait.cluster).rejection(ofCopyOf: pod)
+        return rejection == nil ? nil : .quota
     }
 }
 

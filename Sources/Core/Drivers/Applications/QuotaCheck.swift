@@ -14,14 +14,19 @@ package struct QuotaCheck: Sendable {
     package func limits(of evicted: [Application: PodObservation], among pods: [PodObservation]) async throws -> [Application: QuotaLimit] {
         let all = try await cluster.get(path: "/api/v1/resourcequotas")?["items"]?.elements ?? []
         guard !all.isEmpty else { return [:] }
+
         let quotas = Dictionary(grouping: all) { $0["metadata"]?["namespace"]?.text }
         let counts = pods.filter { !$0.isEnding && !$0.isFinished }.byApplication.mapValues(\.count)
         let limited = evicted.filter { quotas[$0.key.namespace] != nil }.map { (application: $0.key, pod: $0.value) }
+
         let found = try await limited.concurrentMap(atOnce: 8) { application, pod -> (Application, QuotaLimit)? in
             guard let rejection = try await rejection(ofCopyOf: pod) else { return nil }
             let limit = Self.limit(after: rejection, under: quotas[pod.namespace] ?? [])
             // A rollout's second pod may be what fills the quota.
-            return limit == .noSecondPod && counts[application] != 1 ? nil : (application, limit)
+            if limit == .noSecondPod, counts[application] != 1 {
+                return nil
+            }
+            return (application, limit)
         }
         return Dictionary(uniqueKeysWithValues: found.compactMap(\.self))
     }
@@ -33,8 +38,9 @@ package struct QuotaCheck: Sendable {
         metadata["generateName"] = "slipway-dry-run-"
         let spec = (original["spec"]?.members ?? [:]).filter { !["nodeName", "ephemeralContainers"].contains($0.key) }
         let copy: JSONValue = ["apiVersion": "v1", "kind": "Pod", "metadata": .object(metadata), "spec": .object(spec)]
+
         let message = try await cluster.probe(.createPod(copy))
-        return message?.firstMatch(of: /(exceeded|failed) quota: .*/).map { String($0.0) }
+        return message?.firstMatch(of: /(?:exceeded|failed) quota: .*/).map { String($0.output) }
     }
 
     /// An evicted pod frees what its replacement needs, unless the quota was lowered or added after the pods had started.
@@ -49,9 +55,11 @@ package struct QuotaCheck: Sendable {
 
     private static func overdrawnResources(of quota: JSONValue) -> [String] {
         func amounts(_ field: String) -> [String: Double] {
-            (quota["status"]?[field]?.members ?? [:]).compactMapValues { $0.text.flatMap(ComputeResources.value) }
+            let quantities = quota["status"]?[field]?.members ?? [:]
+            return quantities.compactMapValues { $0.text.flatMap(ComputeResources.value) }
         }
         let used = amounts("used")
-        return amounts("hard").filter { used[$0.key] ?? 0 > $0.value }.map(\.key)
+        let overdrawn = amounts("hard").filter { resource, limit in (used[resource] ?? 0) > limit }
+        return overdrawn.map(\.key)
     }
 }

@@ -15,19 +15,25 @@ struct ReturnPoints: Sendable {
     private let nodesByStep: [String: [String]]
 
     init(_ plan: Plan) {
-        let late = plan.lateSuccessors
-        let validated = plan.targets(of: .validateNode)
-        func lastStep(of node: String) -> String { Step.id(Address(.node, node), validated.contains(node) ? .validateNode : .admitNode) }
-        predecessors = Dictionary(late.map { ($0.value, $0.key) }, uniquingKeysWith: { first, _ in first })
-        replacedLater = Set(late.keys)
+        let successors = plan.lateSuccessors
+        predecessors = Dictionary(successors.map { ($0.value, $0.key) }, uniquingKeysWith: { first, _ in first })
+        replacedLater = Set(successors.keys)
         drained = plan.targets(of: .drainNode)
-        removed = drained.intersection(plan.targets(of: .deleteMachine)).subtracting(late.keys)
+        removed = drained.intersection(plan.targets(of: .deleteMachine)).subtracting(successors.keys)
+
         let deletions = Set(plan.steps.filter { $0.action.name == .deleteMachine }.map(\.id))
-        let waiting = Set(
-            plan.steps.filter { $0.action.name == .createMachine && $0.after.count(where: deletions.contains) > 1 }.map(\.address.name))
-        dependent = Set(late.filter { waiting.contains($0.value) }.keys)
-        let nodes = drained.subtracting(removed).union(plan.targets(of: .admitNode))
-        nodesByStep = Dictionary(grouping: nodes) { lastStep(of: late[$0] ?? $0) }
+        let creationsAfterSeveralDeletions = plan.steps.filter { step in
+            step.action.name == .createMachine && step.after.count(where: deletions.contains) > 1
+        }
+        let waiting = Set(creationsAfterSeveralDeletions.map(\.address.name))
+        dependent = Set(successors.filter { waiting.contains($0.value) }.keys)
+
+        let validated = plan.targets(of: .validateNode)
+        func lastStep(of node: String) -> String {
+            Step.id(Address(.node, node), validated.contains(node) ? .validateNode : .admitNode)
+        }
+        let returning = drained.subtracting(removed).union(plan.targets(of: .admitNode))
+        nodesByStep = Dictionary(grouping: returning) { lastStep(of: successors[$0] ?? $0) }
     }
 
     func nodes(returningAfter step: Step) -> [String] { nodesByStep[step.id] ?? [] }

@@ -13,7 +13,10 @@ package struct RolloutProgress: Sendable {
         guard status.progress == .progressing else { return nil }
         let (revision, count) = status.policy.updated
         let key = "\(status.application) \(revision)"
-        if count > furthest[key]?.count ?? -1 { furthest[key] = (count, now) }
+        let hasAdvanced = count > (furthest[key]?.count ?? -1)
+        if hasAdvanced {
+            furthest[key] = (count, now)
+        }
         return furthest[key]?.time
     }
 }

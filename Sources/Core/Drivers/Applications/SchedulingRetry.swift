@@ -18,10 +18,12 @@ struct SchedulingRetry {
         let due = lastRetries[status.application].map { $0 + Self.interval } ?? Self.initialDelay
         guard waited >= due, status.awaitsEmptyDomain else { return }
         lastRetries[status.application] = waited
+
         guard try await wait.cluster.node(wait.node) == nil else { return }
         for pod in status.pods ?? [] where pod.isUnschedulable {
             // If a webhook forbids this, the scheduler's own retry may still come in time.
-            guard (try? await wait.cluster.evict(pod)) == .accepted else { continue }
+            let result = try? await wait.cluster.evict(pod)
+            guard result == .accepted else { continue }
             wait.context.progress("replaced the pending pod \(pod.title), so that the scheduler tries again")
         }
     }

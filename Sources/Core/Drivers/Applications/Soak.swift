@@ -15,6 +15,8 @@ struct Soak: Sendable {
     private static let longestDisturbance = ClusterDriver.pullTimeout / .seconds(1)
     /// The seconds that an application gets to notice that one it depends on is back.
     private static let recoveryTime = 30
+    /// A discount so large that an application's pods are listed, however many are ready.
+    private static let listsAllPods = Int(Int32.max)
 
     private(set) var end: Date
     private let time: Seconds
@@ -45,11 +47,15 @@ struct Soak: Sendable {
             do {
                 self = try await RunContext.waiting { [self] in try await checked(wait) }
                 lastAnswer = context.run.now()
-                if lastAnswer >= end { return }
+                if lastAnswer >= end {
+                    return
+                }
             } catch let error as SlipwayError where error.retry == .transient {
                 guard context.run.now().timeIntervalSince(lastAnswer) < wait.outageTimeout else { throw error }
             }
-            try await context.run.pause(.seconds(min(Self.interval, max(1, end.timeIntervalSince(context.run.now())))))
+
+            let secondsLeft = max(1, end.timeIntervalSince(context.run.now()))
+            try await context.run.pause(.seconds(min(Self.interval, secondsLeft)))
         }
     }
 
@@ -57,17 +63,21 @@ struct Soak: Sendable {
     private func checked(_ wait: ApplicationWait) async throws -> Soak {
         var soak = self
         guard try await soak.findDamage(wait) != nil else { return soak }
+
         // A controller is read before its pods, so a deploy in between looks like damage once.
         soak = self
         guard let damage = try await soak.findDamage(wait) else { return soak }
+
         let now = wait.context.run.now()
-        soak.firstDamage = firstDamage ?? now
-        let mayExcuse = now.timeIntervalSince(firstDamage ?? now) < Self.longestDisturbance
+        let damagedSince = firstDamage ?? now
+        soak.firstDamage = damagedSince
+        let mayExcuse = now.timeIntervalSince(damagedSince) < Self.longestDisturbance
         guard mayExcuse, let other = try await restartingApplication(besides: damage.status.application, wait) else {
-            throw await damage.status.refusal(
-                doing: "soaking the moved applications", problem: damage.problem, controller: nil, state: wait.state, cluster: wait.cluster
-            ).addingWayBack(to: applications.harmed.baseline, from: wait.state)
+            let error = await damage.status.refusal(
+                doing: "soaking the moved applications", problem: damage.problem, controller: nil, state: wait.state, cluster: wait.cluster)
+            throw error.addingWayBack(to: applications.harmed.baseline, from: wait.state)
         }
+
         soak.ready = [:]
         soak.restart(because: "\(other) is restarting, and \(damage.status.application) may depend on it", wait)
         return soak
@@ -76,8 +86,10 @@ struct Soak: Sendable {
     private mutating func findDamage(_ wait: ApplicationWait) async throws -> Damage? {
         // Another node's reservation may begin or end while the pods are read.
         let before = applications.state.withLock { $0.ledger }
-        let statuses = try await applications.read(Dictionary(uniqueKeysWithValues: watched.map { ($0, Int(Int32.max)) }), wait)
+        let discounts = Dictionary(uniqueKeysWithValues: watched.map { ($0, Self.listsAllPods) })
+        let statuses = try await applications.read(discounts, wait)
         let after = applications.state.withLock { $0.ledger }
+
         let wereReady = ready
         ready = [:]
         for var status in statuses {
@@ -85,17 +97,26 @@ struct Soak: Sendable {
             let application = status.application
             let busy = before.holders(of: application, besides: "").union(after.holders(of: application, besides: ""))
             let staying = status.activePods.filter { !busy.contains($0.node ?? "") && $0.traits?.allowsDowntime != true }
-            if let failed = staying.first(where: { wereReady[$0.uid].map($0.hasFailed) == true }) {
+            let failed = staying.first { pod in
+                guard let earlier = wereReady[pod.uid] else { return false }
+                return pod.hasFailed(since: earlier)
+            }
+            if let failed {
                 return Damage(status: status, problem: "\(application) has lost a ready pod: \(failed.name) didn't stay ready")
             }
-            for pod in staying where pod.isReady { ready[pod.uid] = pod }
+            for pod in staying where pod.isReady {
+                ready[pod.uid] = pod
+            }
+
             if isDeploying(status, now: wait.context.run.now()) {
                 restart(because: "\(application) is rolling out", wait)
                 continue
             }
+
             guard let entry = applications.harmed.entries[application] else { continue }
             let reserved = max(before.reservedCount(of: application), after.reservedCount(of: application))
-            if entry.isHarmed(pods: status.pods ?? [], wanted: min(entry.ready, status.wanted) - reserved) {
+            let expected = min(entry.ready, status.wanted) - reserved
+            if entry.isHarmed(pods: status.pods ?? [], wanted: expected) {
                 return Damage(status: status, problem: Harm(status: status, entry: entry).problem)
             }
         }
@@ -108,7 +129,9 @@ struct Soak: Sendable {
             guard let doubt = status.doubts.removeValue(forKey: pod.uid) else { continue }
             status.pods?[index].isReady = true
             end = max(end, wait.context.run.now().addingTimeInterval(Self.interval))
-            if doubted.insert(pod.uid).inserted { wait.context.progress("the soak waits for \(pod.title): \(doubt)") }
+            if doubted.insert(pod.uid).inserted {
+                wait.context.progress("the soak waits for \(pod.title): \(doubt)")
+            }
         }
     }
 
@@ -121,21 +144,36 @@ struct Soak: Sendable {
     private func restartingApplication(besides damaged: Application, _ wait: ApplicationWait) async throws -> Application? {
         let now = Int(wait.context.run.now().timeIntervalSince1970)
         func isRestarting(_ pod: PodObservation) -> Bool {
-            if pod.isEnding { return true }
-            guard Double(now - pod.created) < Self.longestDisturbance, pod.traits?.hasRestarted != true else { return false }
-            guard pod.isReady else { return pod.isStarting || pod.node == nil && !pod.isUnschedulable }
-            return pod.traits?.readySince.map { now - $0 < Self.recoveryTime } == true
+            if pod.isEnding {
+                return true
+            }
+            let isRecent = Double(now - pod.created) < Self.longestDisturbance
+            guard isRecent, pod.traits?.hasRestarted != true else { return false }
+            guard pod.isReady else {
+                let awaitsScheduler = pod.node == nil && !pod.isUnschedulable
+                return pod.isStarting || awaitsScheduler
+            }
+            guard let readySince = pod.traits?.readySince else { return false }
+            return now - readySince < Self.recoveryTime
         }
+
         let all = try await wait.cluster.pods(namespace: nil).filter { !$0.isFinished }.byApplication
-        let restarting = all.filter { $0.key != damaged && !$0.key.isDaemonSet && $0.value.allSatisfy(isRestarting) }
+        let restarting = all.filter { application, pods in
+            guard application != damaged, !application.isDaemonSet else { return false }
+            return pods.allSatisfy(isRestarting)
+        }
+
         // Its own dependents are unready too, but their pods are older.
-        let newestPods = restarting.mapValues { $0.map(\.created).max() ?? 0 }
-        return newestPods.max { ($0.value, $1.key) < ($1.value, $0.key) }?.key
+        let lastCreations = restarting.mapValues { $0.map(\.created).max() ?? 0 }
+        let latest = lastCreations.values.max()
+        return lastCreations.filter { $0.value == latest }.keys.min()
     }
 
     private mutating func restart(because disturbance: String, _ wait: ApplicationWait) {
         end = wait.context.run.now().addingTimeInterval(Double(time.value))
-        if disturbance != lastDisturbance { wait.context.progress("\(disturbance): the soak starts again afterwards") }
+        if disturbance != lastDisturbance {
+            wait.context.progress("\(disturbance): the soak starts again afterwards")
+        }
         lastDisturbance = disturbance
     }
 }

@@ -33,28 +33,45 @@ package final class SoakGuard: StepGuard {
         let node = step.machineName
         let points = applications.returnPoints
         if step.podEffect == .announcesDrain, applications.workingNodes.contains(node) {
-            if let failure = state.withLock({ $0.failure }) { throw failure }
-            if try await awaitsEarlierMoves(node, context) { try await soak(node, context) }
+            if let failure = state.withLock({ $0.failure }) {
+                throw failure
+            }
+            if try await awaitsEarlierMoves(node, context) {
+                try await soak(node, context)
+            }
         }
+
         let outcome = try await next()
         if step.podEffect == .announcesDrain {
             // A pod that isn't ready here, as when a resize is taken back, is watched once it is ready elsewhere.
-            let pods = times[node] == nil ? [] : try await cluster.wait(on: node, context).cluster.pods(onNode: node)
+            var pods: [PodObservation] = []
+            if times[node] != nil {
+                let wait = try await cluster.wait(on: node, context)
+                pods = try await wait.cluster.pods(onNode: node)
+            }
             let moving = Set(pods.byApplication.keys.filter { !$0.isDaemonSet })
             state.withLock { $0.moved[node] = moving }
         }
-        if step.action.name == .drainNode, points.removed.contains(node) { try await soak(node, context) }
-        for node in points.nodes(returningAfter: step) { try await soak(node, context) }
+
+        if step.action.name == .drainNode, points.removed.contains(node) {
+            try await soak(node, context)
+        }
+        for returning in points.nodes(returningAfter: step) {
+            try await soak(returning, context)
+        }
         return outcome
     }
 
     /// Returns whether an earlier run's soak has to be repeated before this drain. That run may have been killed during it.
     private func awaitsEarlierMoves(_ node: String, _ context: StepContext) async throws -> Bool {
+        guard times[node] != nil, state.withLock({ !$0.unproven.isEmpty }) else { return false }
         // A node that is half drained has its own soak to come.
-        guard times[node] != nil, state.withLock({ !$0.unproven.isEmpty }), !applications.begunNodes.contains(node) else { return false }
+        guard !applications.begunNodes.contains(node) else { return false }
+
         let wait = try await cluster.wait(on: node, context)
         try await applications.harmed.awaitRecovery(wait)
-        return try await wait.cluster.pods(onNode: node).guarded.keys.contains { !$0.isDaemonSet }
+        let pods = try await wait.cluster.pods(onNode: node)
+        return pods.guarded.keys.contains { !$0.isDaemonSet }
     }
 
     private func soak(_ node: String, _ context: StepContext) async throws {
@@ -62,6 +79,7 @@ package final class SoakGuard: StepGuard {
         let watched = state.withLock { $0.unproven.union($0.moved[node] ?? []) }
         var soak = Soak(of: watched, for: time, applications, start: context.run.now())
         try await cluster.keepFromAutoscaler(node, until: soak.end, context)
+
         var protectedUntil = soak.end
         do {
             try await soak.run(in: context) { end in
@@ -87,12 +105,12 @@ extension SoakGuard {
         since baseline: Baseline, for time: Seconds, in context: StepContext, access: () async throws -> any ClusterAccess
     ) async throws {
         let state = await context.state()
-        let moved = HarmedApplications(baseline, pods: try await access().pods(namespace: nil)).movedEarlier
+        let pods = try await access().pods(namespace: nil)
+        let moved = HarmedApplications(baseline, pods: pods).movedEarlier
+        guard !moved.isEmpty else { return }
+
         let noSteps = Plan(intent: .roll, cluster: state.identity, steps: [])
-        guard !moved.isEmpty, let applications = ApplicationGuard(for: noSteps, seen: nil, baseline: baseline, drain: DrainOverrides())
-        else {
-            return
-        }
+        guard let applications = ApplicationGuard(for: noSteps, seen: nil, baseline: baseline, drain: DrainOverrides()) else { return }
         var soak = Soak(of: moved, for: time, applications, start: context.run.now())
         try await soak.run(in: context) { _ in
             ApplicationWait(node: "", state: state, cluster: try await access(), context: context, kubelets: nil)
@@ -104,7 +122,10 @@ extension ClusterDriver {
     /// Keeps cluster-autoscaler from removing a drained node while a roll may still want it back.
     func keepFromAutoscaler(_ node: String, until end: Date, _ context: StepContext) async throws {
         let state = await context.state()
-        guard state.desired.spec.pools.contains(where: { $0.name == state.machines[node]?.pool && $0.scales }) else { return }
+        let pool = state.machines[node]?.pool
+        let isAutoscaled = state.desired.spec.pools.contains { $0.name == pool && $0.scales }
+        guard isAutoscaled else { return }
+
         try await update(node, cluster: api.access(state), context: context) {
             AutoscalerMarks.protecting($0, until: end.addingTimeInterval(AutoscalerMarks.protectionTime))
         }

@@ -6,6 +6,7 @@ package enum WaitNotice {
     package static let delay = 25.0
 
     package static func text(_ cause: String, left: Double, wayOut: String) -> String {
-        "\(TerminalText.clean(cause)); Slipway waits another \(Seconds(max(0, Int(left)))), and Ctrl-C is safe; \(wayOut)"
+        let remaining = Seconds(max(0, Int(left)))
+        return "\(TerminalText.clean(cause)); Slipway waits another \(remaining), and Ctrl-C is safe; \(wayOut)"
     }
 }

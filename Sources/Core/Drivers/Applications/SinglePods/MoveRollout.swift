@@ -15,11 +15,17 @@ struct MoveRollout: Sendable {
     /// - Parameter pods: the pods to consider, or nil for all on the node.
     static func takeBackUnfinished(of pods: [PodObservation]? = nil, _ wait: ApplicationWait) async {
         do {
-            let all = if let pods { pods } else { try await wait.cluster.pods(onNode: wait.node) }
+            let all =
+                if let pods {
+                    pods
+                } else {
+                    try await wait.cluster.pods(onNode: wait.node)
+                }
             let deployments = all.filter { !$0.isEnding }.byApplication.filter { $0.key.kind == "Deployment" }
             _ = try await Array(deployments).concurrentMap(atOnce: 8) { application, pods in
                 guard let path = application.path else { return }
-                let policy = RolloutPolicy(of: application, controller: try await wait.cluster.get(path: path))
+                let deployment = try await wait.cluster.get(path: path)
+                let policy = RolloutPolicy(of: application, controller: deployment)
                 guard let old = pods.first(where: { $0.uid == policy.replacedPod }) else { return }
                 wait.context.progress("taking back the unfinished rollout of \(application)")
                 await MoveRollout(pod: old, application: application, wait: wait).takeBack()
@@ -44,6 +50,7 @@ struct MoveRollout: Sendable {
             let annotations = all[index]["metadata"]?["annotations"]
             // The controller keeps a cause that the owner has put on the Deployment.
             guard annotations?[Self.changeCause] == nil, let name = all[index]["metadata"]?["name"]?.text else { return true }
+
             let former = index == 0 ? "" : "; otherwise the same as revision \(Self.number(of: all[index - 1]))"
             let cause: JSONValue = .object([Self.changeCause: .string("Slipway moved the pod off \(wait.node)\(former)")])
             try await wait.cluster.patch(path: "\(replicaSetsPath)/\(name)", ["metadata": ["annotations": cause]])
@@ -72,11 +79,12 @@ struct MoveRollout: Sendable {
 
     /// Returns whether nothing is left to do.
     private func advanceTakeBack() async throws -> Bool {
-        guard let old = try await wait.cluster.get(pod.reference)?["metadata"], old["deletionTimestamp"] == nil,
-            let deployment = try await readDeployment()
-        else { return true }
+        let oldPod = try await wait.cluster.get(pod.reference)
+        guard let old = oldPod?["metadata"], old["deletionTimestamp"] == nil else { return true }
+        guard let deployment = try await readDeployment() else { return true }
         let policy = RolloutPolicy(of: application, controller: deployment)
         guard policy.isObserved else { return false }
+
         let marked = try await revisions(of: deployment).filter(isMarked)
         // A version that the owner has deployed since inherits the mark. Removing it would add a copy of that version to the history.
         guard marked.count < 2 else { return true }
@@ -85,6 +93,7 @@ struct MoveRollout: Sendable {
             try await annotate(policy, with: old["annotations"]?[RolloutPolicy.annotation]?.text)
             return false
         }
+
         guard !marked.isEmpty else { return true }
         guard policy.isSettled else { return false }
         // Otherwise `kubectl rollout undo` would go to this revision, and not to the owner's previous one.
@@ -103,7 +112,9 @@ struct MoveRollout: Sendable {
     private func revisions(of deployment: JSONValue) async throws -> [JSONValue] {
         let labels = deployment["spec"]?["selector"]?["matchLabels"]?.members.compactMapValues(\.text) ?? [:]
         let selector = labels.map { "\($0.key)=\($0.value)" }.sorted().joined(separator: ",")
-        let all = try await wait.cluster.get(path: "\(replicaSetsPath)?labelSelector=\(selector)")?["items"]?.elements ?? []
+        let list = try await wait.cluster.get(path: "\(replicaSetsPath)?labelSelector=\(selector)")
+        let all = list?["items"]?.elements ?? []
+
         let own = all.filter { revision in
             let owners = revision["metadata"]?["ownerReferences"]?.elements ?? []
             return owners.contains { $0["kind"] == "Deployment" && $0["name"]?.text == application.name }

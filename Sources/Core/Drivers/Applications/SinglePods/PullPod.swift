@@ -26,15 +26,21 @@ struct PullPod: Sendable {
         self.node = node
         let metadata = original["metadata"]?.members ?? [:]
         let spec = original["spec"]?.members ?? [:]
-        let containers = ["initContainers", "containers"].flatMap { spec[$0]?.elements ?? [] }.map {
-            Self.container(like: $0, copiesResources: copiesResources)
-        }
+        let originalContainers = ["initContainers", "containers"].flatMap { spec[$0]?.elements ?? [] }
+        let containers = originalContainers.map { Self.container(like: $0, copiesResources: copiesResources) }
+
         let inherited = spec.filter { ["imagePullSecrets", "serviceAccountName", "tolerations"].contains($0.key) }
         let own: JSONValue = [
-            "nodeName": .string(node.name), "containers": .array(containers), "restartPolicy": "Never", "activeDeadlineSeconds": 1200,
-            "terminationGracePeriodSeconds": 0, "automountServiceAccountToken": false, "enableServiceLinks": false,
+            "nodeName": .string(node.name),
+            "containers": .array(containers),
+            "restartPolicy": "Never",
+            "activeDeadlineSeconds": 1200,
+            "terminationGracePeriodSeconds": 0,
+            "automountServiceAccountToken": false,
+            "enableServiceLinks": false,
             "securityContext": ["runAsNonRoot": true, "runAsUser": 65535, "seccompProfile": ["type": "RuntimeDefault"]],
         ]
+
         // With this owner, Kubernetes deletes a leftover along with the original, and a drain doesn't take it for an unmanaged pod.
         let owner: JSONValue = [
             "apiVersion": "v1", "kind": "Pod", "name": metadata["name"] ?? "", "uid": metadata["uid"] ?? "", "controller": true,
@@ -42,8 +48,10 @@ struct PullPod: Sendable {
         object = [
             "apiVersion": "v1", "kind": "Pod", "spec": own.merging(.object(inherited)),
             "metadata": [
-                "name": .string("slipway-pull-\(metadata["uid"]?.text ?? "")-\(number)"), "namespace": metadata["namespace"] ?? "",
-                "ownerReferences": [owner], "annotations": ["sidecar.istio.io/inject": "false", "linkerd.io/inject": "disabled"],
+                "name": .string("slipway-pull-\(metadata["uid"]?.text ?? "")-\(number)"),
+                "namespace": metadata["namespace"] ?? "",
+                "ownerReferences": [owner],
+                "annotations": ["sidecar.istio.io/inject": "false", "linkerd.io/inject": "disabled"],
             ],
         ]
     }
@@ -51,7 +59,8 @@ struct PullPod: Sendable {
     /// The container meets the restricted Pod Security Standard.
     private static func container(like original: JSONValue, copiesResources: Bool) -> JSONValue {
         let least: JSONValue = ["requests": ["cpu": "0", "memory": "0"], "limits": ["cpu": "100m", "memory": "64Mi"]]
-        return JSONValue.object(original.members.filter { ["name", "image", "imagePullPolicy"].contains($0.key) }).merging([
+        let inherited = original.members.filter { ["name", "image", "imagePullPolicy"].contains($0.key) }
+        return JSONValue.object(inherited).merging([
             "command": ["/slipway-only-pulls-this-image"],
             "securityContext": ["allowPrivilegeEscalation": false, "capabilities": ["drop": ["ALL"]]],
             "resources": copiesResources ? original["resources"] ?? least : least,
@@ -62,6 +71,7 @@ struct PullPod: Sendable {
     func progress(of live: JSONValue?) -> Progress {
         guard let live else { return .inconclusive("its test pod was deleted") }
         let statuses = live["status"]?["containerStatuses"]?.elements ?? []
+
         var ids: [String: String] = [:]
         var isComplete = true
         for container in object["spec"]?["containers"]?.elements ?? [] {
@@ -75,7 +85,10 @@ struct PullPod: Sendable {
                 isComplete = false
             }
         }
-        if isComplete { return .pulled(ids) }
+
+        if isComplete {
+            return .pulled(ids)
+        }
         guard live["status"]?["phase"] == "Failed" else { return .pulling }
         return .inconclusive(TerminalText.clean(live["status"]?["message"]?.text ?? "its test pod failed"))
     }

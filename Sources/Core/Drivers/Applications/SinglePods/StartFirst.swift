@@ -25,11 +25,15 @@ struct StartFirst {
     mutating func replace(_ pod: PodObservation, _ status: ApplicationStatus) async throws -> String {
         let rollout = MoveRollout(pod: pod, application: status.application, wait: wait)
         let active = status.activePods.map(\.uid)
+        let mayBegin = begun[pod.uid] == nil && status.policy.isSettled && active == [pod.uid]
         var failure = status.policy.failure
+
         if status.policy.replacedPod == pod.uid {
             recordBegun(rollout)
-            if !described.contains(pod.uid), await rollout.describe() { described.insert(pod.uid) }
-        } else if begun[pod.uid] == nil, status.policy.isSettled, active == [pod.uid] {
+            if !described.contains(pod.uid), await rollout.describe() {
+                described.insert(pod.uid)
+            }
+        } else if mayBegin {
             do {
                 try await rollout.begin(status)
                 recordBegun(rollout)
@@ -39,8 +43,12 @@ struct StartFirst {
                 failure = error.cause
             }
         }
-        if active.contains(pod.uid) { try await refuseIfOverdue(pod, status, failure: failure) }
-        let reason = begun[pod.uid] == nil && status.policy.isRollingOut ? "its Deployment is rolling out" : "its replacement starts first"
+        if active.contains(pod.uid) {
+            try await refuseIfOverdue(pod, status, failure: failure)
+        }
+
+        let awaitsOwnersRollout = begun[pod.uid] == nil && status.policy.isRollingOut
+        let reason = awaitsOwnersRollout ? "its Deployment is rolling out" : "its replacement starts first"
         guard let cause = failure ?? status.unreadyPod?.waiting else { return reason }
         return "\(reason): \(TerminalText.clean(cause))"
     }
@@ -48,8 +56,9 @@ struct StartFirst {
     /// Gives an obstacle that the plan didn't have time to pass.
     /// - Returns: what the pod waits for.
     /// - Throws: `.refused` if it stays.
-    mutating func awaitEnd(of obstacle: RolloutPolicy.Obstacle, for pod: PodObservation, _ status: ApplicationStatus) async throws -> String
-    {
+    mutating func awaitEnd(
+        of obstacle: RolloutPolicy.Obstacle, for pod: PodObservation, _ status: ApplicationStatus
+    ) async throws -> String {
         try await refuseIfOverdue(pod, status, failure: obstacle.rawValue)
         return "its replacement can't start first, because \(obstacle.rawValue)"
     }
@@ -69,7 +78,9 @@ struct StartFirst {
     mutating func finish() async {
         for rollout in begun.values.sorted(by: { $0.pod.title < $1.pod.title }) {
             await rollout.takeBack()
-            if !described.contains(rollout.pod.uid) { _ = await rollout.describe() }
+            if !described.contains(rollout.pod.uid) {
+                _ = await rollout.describe()
+            }
         }
         begun = [:]
     }
@@ -93,18 +104,21 @@ struct StartFirst {
         if let advance = ownersRollouts.lastAdvance(of: status, now: wait.context.run.now()), let since = keptSince[pod.uid] {
             keptSince[pod.uid] = max(since, advance)
         }
+
         let new = status.activePods.filter { $0.uid != pod.uid }
         let isFailing = failure != nil || new.contains { $0.waiting != nil || $0.crash != nil }
         let waited = secondsKept(pod)
         let left = timeout(for: new, status, isFailing: isFailing) - waited
-        let isReverted = begun[pod.uid] != nil && status.policy.replacedPod != pod.uid
-        let detail = failure ?? (isReverted ? "something has removed the annotation \(RolloutPolicy.annotation)" : nil)
-        let problem = "\(status.application) has no new pod that is ready" + (detail.map { ": \(TerminalText.clean($0))" } ?? "")
+
+        let detail = failure ?? revertProblem(of: pod, status)
+        let suffix = detail.map { ": \(TerminalText.clean($0))" } ?? ""
+        let problem = "\(status.application) has no new pod that is ready\(suffix)"
         let cluster = wait.cluster
         guard left > 0 else {
-            throw await SlipwayError(.refused, doing: "starting a new pod first", cause: status.explaining(problem, cluster: cluster))
-                .explainingCrash(among: new, state: wait.state)
+            let cause = await status.explaining(problem, cluster: cluster)
+            throw SlipwayError(.refused, doing: "starting a new pod first", cause: cause).explainingCrash(among: new, state: wait.state)
         }
+
         let optOut = status.application.startFirstOptOut(using: wait.state.kubectl)
         let wayOut = "the old pod keeps running; if two can't run at once, have it evicted: \(optOut)"
         await wait.explain("\(status.application)", waited: waited, left: left, wayOut: wayOut) {
@@ -116,12 +130,20 @@ struct StartFirst {
         }
     }
 
+    /// Returns nil unless the rollout has begun, and has been undone from outside.
+    private func revertProblem(of pod: PodObservation, _ status: ApplicationStatus) -> String? {
+        guard hasBegun(for: pod), status.policy.replacedPod != pod.uid else { return nil }
+        return "something has removed the annotation \(RolloutPolicy.annotation)"
+    }
+
     /// Returns the seconds that the new pod gets. A short drain timeout only limits the wait for one that is failing.
     private func timeout(for new: [PodObservation], _ status: ApplicationStatus, isFailing: Bool) -> TimeInterval {
         let usual = ClusterDriver.readyTimeout / .seconds(1)
-        if isFailing { return min(usual, Double(wait.drain.timeout.value)) }
-        // The pod may need a node that this run has cordoned.
-        let isBusy = applications.state.withLock { $0.ledger.hasReservations(besides: $0.failed.union([wait.node])) }
+        if isFailing {
+            return min(usual, Double(wait.drain.timeout.value))
+        }
+
+        let isBusy = applications.state.withLock { $0.isBusy(besides: wait.node) }
         guard isBusy || new.contains(where: \.isStarting) else { return usual }
         return ClusterDriver.pullTimeout / .seconds(1) + Double(status.needs.minReadySeconds)
     }
