@@ -6,6 +6,10 @@ import Planning
 extension ClusterDriver {
     /// The timeout for the pool's other nodes to become ready before a node is cordoned.
     private static let availabilityTimeout: Duration = .seconds(120)
+    /// The most unavailable nodes that an error names.
+    private static let namedNodeLimit = 5
+    /// The number of checks in a row that a machine must pass to count as healthy.
+    private static let requiredPasses = 2
 
     // MARK: Taints and cordons
 
@@ -26,24 +30,30 @@ extension ClusterDriver {
         let arrival = await watch.generation
         try await cordons.run {
             try await taintSurplusWorkers(besides: name, cluster: cluster, context: context)
+
+            var hasCheckedPool = false
             for case .poolAvailable(let pool, let least) in step.guards {
                 try await checkAvailability(
                     of: pool, least: least, without: name, after: arrival, state: state, cluster: cluster, context: context)
+                hasCheckedPool = true
             }
-            if !step.guards.contains(where: { if case .poolAvailable = $0 { true } else { false } }) {
+            if !hasCheckedPool {
                 try await watch.refresh(after: arrival, from: cluster, state: state, clock: context.run)
             }
+
             let dependents = try await TargetWait(cloud?.loadBalancerService).untilOthersServe(
                 besides: name, peers: { await peers(of: name, state: state) }, acceptsOutage: acceptsOutages, state: state, context: context
             )
             if !dependents.isEmpty {
                 context.warn("\(name) is a load balancer's only healthy target: requests may fail while its pods move")
             }
+
             // If there is no other node, or no other healthy one, load balancers route to this one until its pods have moved.
             let staysRegistered = !dependents.isEmpty && awaitsOtherTargets(name)
-            let hasOthers = await watch.hasBalancedNode(besides: name) && !staysRegistered
+            let hasOtherNode = await watch.hasBalancedNode(besides: name)
+            let isExcluded = hasOtherNode && !staysRegistered
             try await update(name, cluster: cluster, context: context) { [runID] in
-                NodePatch.cordoned($0, run: runID, isExcludedFromLoadBalancers: hasOthers)
+                NodePatch.cordoned($0, run: runID, isExcludedFromLoadBalancers: isExcluded)
             }
             await watch.recordCordoned(name)
         }
@@ -54,7 +64,8 @@ extension ClusterDriver {
     /// have none, because a plan that an earlier release saved must still have the same steps.
     private func taintSurplusWorkers(besides name: String, cluster: any ClusterAccess, context: StepContext) async throws {
         guard await !watch.hasTaintedSurplus else { return }
-        _ = try await surplusWorkers.subtracting([name]).sorted().concurrentMap(atOnce: 8) { worker in
+        let others = surplusWorkers.subtracting([name]).sorted()
+        _ = try await others.concurrentMap(atOnce: 8) { worker in
             try await taint(worker, cluster: cluster, context: context)
         }
         await watch.recordTaintedSurplus()
@@ -62,7 +73,8 @@ extension ClusterDriver {
 
     /// Returns the nodes that can stand in for a worker in the Services' load balancers.
     private func peers(of name: String, state: ClusterState) async -> [String] {
-        state.machines[name]?.role == .worker ? await watch.balancedNodes(besides: name) : []
+        guard state.machines[name]?.role == .worker else { return [] }
+        return await watch.balancedNodes(besides: name)
     }
 
     private var acceptsOutages: Bool { applications?.isForced ?? true }
@@ -85,54 +97,87 @@ extension ClusterDriver {
             return "waiting: \(ready) other nodes of pool \(pool) are ready, \(least) required"
         }
         guard !hasEnough else { return }
-        let down = await watch.unavailable(among: state.machines.values.filter { $0.pool == pool }.map(\.name).sorted())
-        let named = down.isEmpty ? "them" : down.prefix(5).joined(separator: ", ") + (down.count > 5 ? " and others" : "")
+
+        let members = state.machines.values.filter { $0.pool == pool }.map(\.name)
+        let down = await watch.unavailable(among: members.sorted())
         var error = SlipwayError(
             .refused, doing: "taking the node out of service",
             cause: "fewer than \(least) other nodes of pool '\(pool)' are ready to take pods",
-            hint: "fix \(named) first: \(slipway: "validate cluster \(state.name)")")
+            hint: "fix \(Self.shortList(of: down)) first: \(slipway: "validate cluster \(state.name)")")
         // A node that was down at planning goes first. If it has recovered, it may be waiting for one that is cordoned and goes later.
         error.isStalePlan = await watch.hasOtherCordon(among: down)
         throw error
     }
 
+    private static func shortList(of nodes: [String]) -> String {
+        guard !nodes.isEmpty else { return "them" }
+        let named = nodes.prefix(namedNodeLimit).joined(separator: ", ")
+        return nodes.count > namedNodeLimit ? "\(named) and others" : named
+    }
+
     // MARK: Drain
 
+    /// Moves a cordoned node's pods and volumes away. `NodeDrain` lists the checks that can hold a single pod back.
     func drain(
         _ name: String, _ options: DrainOptions, state: ClusterState, cluster: any ClusterAccess, context: StepContext
     ) async throws -> StepOutcome {
+        let wait = ApplicationWait(node: name, state: state, cluster: cluster, context: context, kubelets: kubelets, drain: options)
         do {
-            try await settleMoves(from: name, cluster: cluster, context: context)
-            let moving = Set((volumeMoves[name] ?? []).flatMap(\.claims))
-            if options.deletesVolumes != true {
-                try await refuseVolumes(on: name, besides: moving, options, state: state, cluster: cluster)
-            }
-            let wait = ApplicationWait(node: name, state: state, cluster: cluster, context: context, kubelets: kubelets, drain: options)
-            try await waitUntilPodsCanMove(from: wait, options)
-            // A control plane node waits later, when it is removed from the API endpoint.
-            let isWorker = state.machines[name]?.role == .worker
-            let isExcluded = isWorker ? try await cluster.node(name)?.isExcludedFromLoadBalancers == true : false
-            let targets = TargetWait(cloud?.loadBalancerService)
-            if isExcluded { try await targets.untilDraining(name, state: state, context: context) }
-            let others = isExcluded || !awaitsOtherTargets(name) ? [] : await peers(of: name, state: state)
-            let dependents = try await targets.dependents(of: name, besides: others, state: state)
-            if state.desired.spec.cloud.provider.traits.movesVolumes {
-                try await VolumeMover(driver: self, wait: wait, options: options).run()
-            }
-            if !moving.isEmpty, options.deletesVolumes != true {
-                try await refuseVolumes(on: name, besides: [], options, state: state, cluster: cluster)
-            }
-            let hasKubelet = try await evict(from: wait, options)
-            try await applications?.finishDrain(wait)
-            // Only kubelet unmounts volumes.
-            if hasKubelet { try await waitForVolumes(toLeave: name, cluster: cluster, context: context) }
-            if !others.isEmpty { try await leaveLoadBalancers(dependents, wait) }
-            if isExcluded { try await targets.untilDeregistered(name, state: state, context: context) }
+            try await vacate(wait, options)
             return .changed
         } catch  where (error as? SlipwayError)?.retry != .transient {
             // The node stays after a failure or an interrupt, so return it to service.
             _ = try? await uncordon(name, cluster: cluster, context: context)
             throw error
+        }
+    }
+
+    private func vacate(_ wait: ApplicationWait, _ options: DrainOptions) async throws {
+        let name = wait.node
+        let state = wait.state
+        let cluster = wait.cluster
+        let context = wait.context
+
+        // No pod is evicted while the drain would lose a volume, or the pods couldn't come back.
+        try await settleMoves(from: name, cluster: cluster, context: context)
+        let movingClaims = Set((volumeMoves[name] ?? []).flatMap(\.claims))
+        let keepsVolumes = options.deletesVolumes != true
+        if keepsVolumes {
+            try await refuseVolumes(on: name, besides: movingClaims, options, state: state, cluster: cluster)
+        }
+        try await waitUntilPodsCanMove(from: wait, options)
+
+        // A control plane node waits for its load balancer later, when it is removed from the API endpoint.
+        let isWorker = state.machines[name]?.role == .worker
+        let worker = isWorker ? try await cluster.node(name) : nil
+        let isExcluded = worker?.isExcludedFromLoadBalancers == true
+        let targets = TargetWait(cloud?.loadBalancerService)
+        if isExcluded {
+            try await targets.untilDraining(name, state: state, context: context)
+        }
+        let staysRegistered = !isExcluded && awaitsOtherTargets(name)
+        let standIns = staysRegistered ? await peers(of: name, state: state) : []
+        let dependents = try await targets.dependents(of: name, besides: standIns, state: state)
+
+        if state.desired.spec.cloud.provider.traits.movesVolumes {
+            try await VolumeMover(driver: self, wait: wait, options: options).run()
+        }
+        if !movingClaims.isEmpty, keepsVolumes {
+            try await refuseVolumes(on: name, besides: [], options, state: state, cluster: cluster)
+        }
+
+        let hasKubelet = try await evict(from: wait, options)
+        try await applications?.finishDrain(wait)
+
+        // Only kubelet unmounts volumes.
+        if hasKubelet {
+            try await waitForVolumes(toLeave: name, cluster: cluster, context: context)
+        }
+        if !standIns.isEmpty {
+            try await leaveLoadBalancers(dependents, wait)
+        }
+        if isExcluded {
+            try await targets.untilDeregistered(name, state: state, context: context)
         }
     }
 
@@ -143,7 +188,9 @@ extension ClusterDriver {
         let state = wait.state
         let context = wait.context
         let targets = TargetWait(service)
-        try await targets.untilReplaced(name, in: dependents, by: await peers(of: name, state: state), state: state, context: context)
+
+        let standIns = await peers(of: name, state: state)
+        try await targets.untilReplaced(name, in: dependents, by: standIns, state: state, context: context)
         try await update(name, cluster: wait.cluster, context: context) { [runID] in
             NodePatch.cordoned($0, run: runID, isExcludedFromLoadBalancers: true)
         }
@@ -156,20 +203,26 @@ extension ClusterDriver {
         let state = wait.state
         let context = wait.context
         let lines = ProgressOnChange(context.progress)
-        let timeout = min(Self.readyTimeout / .seconds(1), options.isForced == true ? Double(options.timeout.value) : .infinity)
+        let isForced = options.isForced == true
+        let usualTimeout = Self.readyTimeout / .seconds(1)
+        let timeout = isForced ? min(usualTimeout, Double(options.timeout.value)) : usualTimeout
         let deadline = context.run.now().addingTimeInterval(timeout)
+
         while let blocker = try await blockers(name, state).first {
+            let problem = "\(blocker.address): \(blocker.cause)"
             guard context.run.now() < deadline else {
-                if options.isForced == true { return context.warn("\(blocker.address): \(blocker.cause); draining \(name) anyway") }
+                if isForced {
+                    context.warn("\(problem); draining \(name) anyway")
+                    return
+                }
                 throw SlipwayError(
-                    .refused, doing: "checking that the node's pods can move", cause: "\(blocker.address): \(blocker.cause)",
+                    .refused, doing: "checking that the node's pods can move", cause: problem,
                     hint: "\(blocker.remedy); then run the same command again; \(consent: .forceDrain) drains the node anyway")
             }
-            lines.report("waiting: \(blocker.address): \(blocker.cause)")
+
+            lines.report("waiting: \(problem)")
             let left = deadline.timeIntervalSince(context.run.now())
-            await wait.explain(blocker.address.description, waited: timeout - left, left: left, wayOut: blocker.remedy.text) {
-                "\(blocker.address): \(blocker.cause)"
-            }
+            await wait.explain(blocker.address.description, waited: timeout - left, left: left, wayOut: blocker.remedy.text) { problem }
             try await context.run.pause(.seconds(2))
         }
     }
@@ -186,22 +239,33 @@ extension ClusterDriver {
             let start = context.run.now()
             let found = try await problems(name)
             passes = found.isEmpty ? passes + 1 : 0
-            if passes == 2 {
-                if state.machines[name]?.isUpgrading == true { try await finishUpgrade(of: name, state: state, context: context) }
+            if passes == Self.requiredPasses {
+                if state.machines[name]?.isUpgrading == true {
+                    try await finishUpgrade(of: name, state: state, context: context)
+                }
                 return .changed
             }
-            if let first = found.first { lines.report(first) }
+
+            if let first = found.first {
+                lines.report(first)
+            }
             guard context.run.now() < deadline else {
                 throw SlipwayError(
                     .failed, doing: "waiting for the machine to be healthy", cause: found.joined(separator: "; "),
                     hint: "the other machines were not changed; \(slipway: "validate cluster \(state.name)")",
                     log: await machines.unitLog(.kubelet, on: name, state: state))
             }
+
             // Kubernetes may have restored a taint that was removed when the node was admitted.
-            if !found.isEmpty { try? await update(name, cluster: cluster, context: context) { NodePatch.open($0) } }
+            if !found.isEmpty {
+                try? await update(name, cluster: cluster, context: context) { NodePatch.open($0) }
+            }
+
             // The confirming check starts a second after the first one did, so a slow check needs no pause.
             let elapsed: Double = found.isEmpty ? max(0, context.run.now().timeIntervalSince(start)) : 0
-            if elapsed < 1 { try await context.run.pause(.seconds(1 - elapsed)) }
+            if elapsed < 1 {
+                try await context.run.pause(.seconds(1 - elapsed))
+            }
         }
     }
 
@@ -219,9 +283,11 @@ extension ClusterDriver {
 extension ClusterAccess {
     /// Returns the volumes that only this node can mount. Lists the other nodes only if this one can mount a bound volume at all.
     func volumes(onlyFor name: String, where matters: (BoundVolume) -> Bool = { _ in true }) async throws -> [BoundVolume] {
-        guard let node = try await node(name),
-            try await boundVolumes(among: [node]).contains(where: { matters($0) && $0.nodes.contains(name) })
-        else { return [] }
-        return try await boundVolumes(among: try await nodes()).filter { matters($0) && $0.nodes == [name] }
+        guard let node = try await node(name) else { return [] }
+        let mountable = try await boundVolumes(among: [node])
+        guard mountable.contains(where: { matters($0) && $0.nodes.contains(name) }) else { return [] }
+
+        let allNodes = try await nodes()
+        return try await boundVolumes(among: allNodes).filter { matters($0) && $0.nodes == [name] }
     }
 }

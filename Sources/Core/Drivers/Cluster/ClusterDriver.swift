@@ -44,7 +44,7 @@ public struct ClusterDriver: Driver {
     static let pullTimeout: Duration = .seconds(900)
     /// The timeout for a kubelet to register its node. Kubelet registers only at startup, so it needs a restart if the Node object was
     /// deleted.
-    private static let registration: Duration = .seconds(20)
+    private static let registrationTimeout: Duration = .seconds(20)
     private static let heartbeatTimeout: Duration = .seconds(120)
 
     package init(
@@ -67,65 +67,91 @@ public struct ClusterDriver: Driver {
         let state = await context.state()
         let cluster = try await api.access(state)
         guard case .cluster(let action) = step.action else { throw step.wrongDriverError(to: .cluster) }
+        let name = step.address.name
+
         switch action {
         case .waitForAPI:
             try await waitForAPI(cluster, state: state, context: context)
             try await webhooks?.open(for: .nodes, in: cluster, state: state, context: context)
             return .changed
         case .applyManifests(let digest):
-            // A plan that was made without the API couldn't see this, and a needless write might meet a webhook that is down.
-            let record = try await cluster.get(path: ClusterManifests.recordPath)
-            guard ClusterManifests.digest(in: record, cluster: state.identity) != digest else { return .unchanged }
-            if state.restoring != nil { try await webhooks?.open(for: .everything, in: cluster, state: state, context: context) }
-            for object in try NodeContents.manifests(state) { try await cluster.apply(object) }
-            return .changed
+            return try await applyManifests(withDigest: digest, state: state, cluster: cluster, context: context)
         case .applyAddon, .removeAddon, .deleteKeptObjects, .applyRelease, .uninstallRelease, .disownRelease:
             throw step.wrongDriverError(to: .cluster)
-        case .spreadDNS: return try await DNSPods.spread(state: state, cluster: cluster, context: context)
-        case .admitNode(var design):
-            // The plan couldn't know which of the pool's instance types would have capacity.
-            if let machine = state.machines[step.address.name]?.design,
-                machine.market == .spot || state.desired.spec.cloud.provider.traits.sellsOutOnDemand
-            {
-                design.labels[DesiredNodes.instanceTypeLabel] = machine.instanceType
-            }
-            return try await admit(step.address.name, design, cluster: cluster, context: context)
+        case .spreadDNS:
+            return try await DNSPods.spread(state: state, cluster: cluster, context: context)
+        case .admitNode(let planned):
+            let design = withActualInstanceType(planned, of: name, state: state)
+            return try await admit(name, design, cluster: cluster, context: context)
         case .deleteNode:
-            absent.markRemoved(step.address.name)
-            try await settleMoves(from: step.address.name, isRemoved: true, cluster: cluster, context: context)
-            try await VolumeHandover(of: step.address.name, state: state, cluster: cluster, login: machines)?.recordVolumes(
-                isReachable: !absent.isDown(step.address.name), context: context)
-            try await cluster.deleteNode(step.address.name)
-            // No kubelet is left to terminate these pods. Kubernetes takes a minute to notice, and Services route to them until then.
-            for pod in try await cluster.pods(onNode: step.address.name) { try await cluster.deletePod(pod) }
-            return .changed
-        case .taintNode: return try await taint(step.address.name, cluster: cluster, context: context)
-        case .cordonNode: return try await cordon(step, state: state, cluster: cluster, context: context)
+            return try await deleteNode(name, state: state, cluster: cluster, context: context)
+        case .taintNode:
+            return try await taint(name, cluster: cluster, context: context)
+        case .cordonNode:
+            return try await cordon(step, state: state, cluster: cluster, context: context)
         case .drainNode(let options):
-            return try await drain(step.address.name, options, state: state, cluster: cluster, context: context)
+            return try await drain(name, options, state: state, cluster: cluster, context: context)
         case .uncordonNode:
             // The cordon is what makes a later run come here, so it goes last.
-            await MoveRollout.takeBackUnfinished(try await wait(on: step.address.name, context))
-            return try await uncordon(step.address.name, cluster: cluster, context: context)
-        case .validateNode: return try await validate(step.address.name, state: state, cluster: cluster, context: context)
+            await MoveRollout.takeBackUnfinished(try await wait(on: name, context))
+            return try await uncordon(name, cluster: cluster, context: context)
+        case .validateNode:
+            return try await validate(name, state: state, cluster: cluster, context: context)
         }
+    }
+
+    private func applyManifests(
+        withDigest digest: String, state: ClusterState, cluster: any ClusterAccess, context: StepContext
+    ) async throws -> StepOutcome {
+        // A plan that was made without the API couldn't see this, and a needless write might meet a webhook that is down.
+        let record = try await cluster.get(path: ClusterManifests.recordPath)
+        guard ClusterManifests.digest(in: record, cluster: state.identity) != digest else { return .unchanged }
+
+        if state.restoring != nil {
+            try await webhooks?.open(for: .everything, in: cluster, state: state, context: context)
+        }
+        for object in try NodeContents.manifests(state) {
+            try await cluster.apply(object)
+        }
+        return .changed
+    }
+
+    private func deleteNode(
+        _ name: String, state: ClusterState, cluster: any ClusterAccess, context: StepContext
+    ) async throws -> StepOutcome {
+        absent.markRemoved(name)
+        try await settleMoves(from: name, isRemoved: true, cluster: cluster, context: context)
+        if let handover = VolumeHandover(of: name, state: state, cluster: cluster, login: machines) {
+            try await handover.recordVolumes(isReachable: !absent.isDown(name), context: context)
+        }
+
+        try await cluster.deleteNode(name)
+        // No kubelet is left to terminate these pods. Kubernetes takes a minute to notice, and Services route to them until then.
+        for pod in try await cluster.pods(onNode: name) {
+            try await cluster.deletePod(pod)
+        }
+        return .changed
     }
 
     private func waitForAPI(_ cluster: any ClusterAccess, state: ClusterState, context: StepContext) async throws {
         let lines = ProgressOnChange(context.progress)
         let ready = try await context.run.poll(every: .milliseconds(250), for: ClusterDriver.readyTimeout) {
             let health = await cluster.health()
-            if health.status == .ready { return true }
+            if health.status == .ready {
+                return true
+            }
             lines.report(health.progress)
             return nil
         }
         guard ready == nil else { return }
+
         let health = await cluster.health()
         let doing = "waiting for the API to be ready"
         let servers = health.status == .unreachable ? await serversBehindEndpoint(state) : []
         if let blocked = await APIPathCheck(api: api, login: machines).blockedAPI(on: servers, state: state) {
             throw blocked.error(at: nil, doing: doing, code: .failed)
         }
+
         let controlPlaneNode = state.machines.controlPlane.map(\.name).min()
         throw SlipwayError(
             .failed, doing: doing, cause: health.details.joined(separator: "; "),
@@ -137,41 +163,50 @@ public struct ClusterDriver: Driver {
     private func serversBehindEndpoint(_ state: ClusterState) async -> [MachineEntry] {
         let all = state.machines.controlPlane
         guard !state.desired.spec.cloud.provider.traits.proxiesAPILocally, let balancers = cloud?.loadBalancerService else { return all }
-        let routed = try? await all.concurrentMap { try await balancers.endpointRoutes(state.identity, to: $0.name) ? $0 : nil }
+
+        let routed = try? await all.concurrentMap { machine -> MachineEntry? in
+            let isRouted = try await balancers.endpointRoutes(state.identity, to: machine.name)
+            return isRouted ? machine : nil
+        }
         return (routed ?? []).compactMap(\.self)
     }
 
     // MARK: Admission
 
+    /// Corrects the instance type's label, because the plan couldn't know which of the pool's types would have capacity.
+    private func withActualInstanceType(_ planned: DesiredNode, of name: String, state: ClusterState) -> DesiredNode {
+        guard let machine = state.machines[name]?.design else { return planned }
+        let maySellOut = machine.market == .spot || state.desired.spec.cloud.provider.traits.sellsOutOnDemand
+        guard maySellOut else { return planned }
+
+        var design = planned
+        design.labels[DesiredNodes.instanceTypeLabel] = machine.instanceType
+        return design
+    }
+
     private func admit(
         _ name: String, _ design: DesiredNode, cluster: any ClusterAccess, context: StepContext
     ) async throws -> StepOutcome {
         let state = await context.state()
-        let wasAdmitted = try await cluster.node(name).map { isAdmitted($0, design) } ?? false
-        if try await observe(for: Self.registration, "registered", name, cluster: cluster, context: context, until: { _ in true }) == nil {
-            context.progress("the node is not registered: restarting kubelet")
-            _ = try? await machines.run(
-                HostScript(.restartKubelet, "systemctl restart kubelet"), on: name, state: state, doing: "restarting kubelet",
-                timeout: .seconds(60))
-        }
-        let registered = try await wait("registered", name, state: state, cluster: cluster, context: context) { _ in true }
-        if let expected = state.machines[name]?.providerID, registered.providerID != expected {
-            throw SlipwayError(
-                .refused, doing: "admitting the node",
-                cause: "its providerID is \(registered.providerID ?? "absent"), not \(expected): a different machine registered this name",
-                hint: "remove the foreign node, or the machine that registered it")
-        }
+        let existing = try await cluster.node(name)
+        let wasAdmitted = existing.map { isAdmitted($0, design) } ?? false
+
+        let registered = try await waitForRegistration(of: name, state: state, cluster: cluster, context: context)
         try await waitForStorage(name, cluster: cluster, context: context)
         await waitForKubelet(of: registered, state: state)
+
         let daemonSets = try await prepare(registered, for: design, context: context)
         try await update(name, cluster: cluster, context: context) { node in
             NodePatch.design(design, on: node)
         }
         applications?.forget(daemonSets, on: name, areLost: true)
         let tookVolumes = try await handOverVolumes(to: registered, state: state, cluster: cluster, context: context)
-        // Remove the taint last, so that pods are scheduled only after labels, route, reachability and proxy are verified.
-        if try await podNetwork.isInstalled(at: context.run.now(), check: { try await cluster.hasPodNetwork(state) }) {
-            if wasAdmitted { try await waitForHeartbeat(of: name, state: state, cluster: cluster, context: context) }
+
+        let hasPodNetwork = try await podNetwork.isInstalled(at: context.run.now()) { try await cluster.hasPodNetwork(state) }
+        if hasPodNetwork {
+            if wasAdmitted {
+                try await waitForHeartbeat(of: name, state: state, cluster: cluster, context: context)
+            }
             _ = try await wait("ready", name, state: state, cluster: cluster, context: context, until: \.isReady)
             if state.desired.spec.network.connectsPods {
                 try await machines.waitUntilReachable(name, podCIDR: design.podCIDR, state: state, context: context)
@@ -180,11 +215,36 @@ public struct ClusterDriver: Driver {
         } else {
             context.progress("the node is ready once a network for pods is installed")
         }
-        if state.machines[name]?.isNew == true { try await context.record(.machineServes(name: name)) }
+
+        if state.machines[name]?.isNew == true {
+            try await context.record(.machineServes(name: name))
+        }
+        // Remove the taint last, so that pods are scheduled only after labels, route, reachability and proxy are verified.
         try await update(name, cluster: cluster, context: context) { node in
             NodePatch.open(node)
         }
         return wasAdmitted && !tookVolumes ? .unchanged : .changed
+    }
+
+    /// Waits for the machine's own node to appear, and restarts kubelet if that takes too long.
+    private func waitForRegistration(
+        of name: String, state: ClusterState, cluster: any ClusterAccess, context: StepContext
+    ) async throws -> NodeObservation {
+        let found = try await observe(for: Self.registrationTimeout, "registered", name, cluster: cluster, context: context) { _ in true }
+        if found == nil {
+            context.progress("the node is not registered: restarting kubelet")
+            let restart = HostScript(.restartKubelet, "systemctl restart kubelet")
+            _ = try? await machines.run(restart, on: name, state: state, doing: "restarting kubelet", timeout: .seconds(60))
+        }
+
+        let registered = try await wait("registered", name, state: state, cluster: cluster, context: context) { _ in true }
+        if let expected = state.machines[name]?.providerID, registered.providerID != expected {
+            throw SlipwayError(
+                .refused, doing: "admitting the node",
+                cause: "its providerID is \(registered.providerID ?? "absent"), not \(expected): a different machine registered this name",
+                hint: "remove the foreign node, or the machine that registered it")
+        }
+        return registered
     }
 
     /// Gives the node its host's volumes, and notes on it whether some have to wait. Returns whether it took any.
@@ -192,6 +252,7 @@ public struct ClusterDriver: Driver {
         async throws -> Bool
     {
         guard let handover = VolumeHandover(of: node.name, state: state, cluster: cluster, login: machines) else { return false }
+
         var isMarked = node.annotations[WaitingVolume.nodeAnnotation] != nil
         func mark(_ isWaiting: Bool) async throws {
             guard isWaiting != isMarked else { return }
@@ -199,8 +260,13 @@ public struct ClusterDriver: Driver {
             try await cluster.patchNode(node.name, ["metadata": ["annotations": annotations]])
             isMarked = isWaiting
         }
+
         // After a kill, only the annotation would bring the next run back to a node that already takes pods.
-        let (tookAny, isWaiting) = try await handover.adoptVolumes(context: context) { if node.isAdmitted { try await mark(true) } }
+        let (tookAny, isWaiting) = try await handover.adoptVolumes(context: context) {
+            if node.isAdmitted {
+                try await mark(true)
+            }
+        }
         try await mark(isWaiting)
         return tookAny
     }
@@ -211,44 +277,55 @@ public struct ClusterDriver: Driver {
         try await context.run.pollThenContinue(
             every: .milliseconds(200), for: .seconds(5), onTimeout: { context.progress("kubelet has no CSINode yet: continuing") }
         ) {
-            try await cluster.get(path: "/apis/storage.k8s.io/v1/csinodes/\(name)") == nil ? nil : true
+            let csiNode = try await cluster.get(path: "/apis/storage.k8s.io/v1/csinodes/\(name)")
+            return csiNode == nil ? nil : true
         }
     }
 
     /// Waits for kubelet to finish starting, to avoid the same ten-second delay. This only saves time, so failures are ignored.
     private func waitForKubelet(of node: NodeObservation, state: ClusterState) async {
-        guard node.podCIDR == nil, let entry = state.machines[node.name], let version = state.version(of: entry),
-            let script = KubeletStart.waitScript(for: node, version: version)
-        else { return }
+        guard node.podCIDR == nil else { return }
+        guard let entry = state.machines[node.name], let version = state.version(of: entry) else { return }
+        guard let script = KubeletStart.waitScript(for: node, version: version) else { return }
         _ = try? await machines.run(script, on: node.name, state: state, doing: "waiting for kubelet to start", timeout: .seconds(10))
+    }
+
+    private enum KubeletOutcome {
+        case reported
+        case crashing
     }
 
     /// Waits for the first heartbeat of a restarted kubelet, which may report not ready. Until then the node shows the old status.
     /// Timestamps have whole seconds, and a heartbeat from the second of the start counts, because the next one takes minutes.
     func waitForHeartbeat(of name: String, state: ClusterState, cluster: any ClusterAccess, context: StepContext) async throws {
         @Sendable func lastHeartbeat() async throws -> Date? {
-            let conditions = try await cluster.get(path: "/api/v1/nodes/\(name)")?["status"]?["conditions"]?.elements ?? []
+            let node = try await cluster.get(path: "/api/v1/nodes/\(name)")
+            let conditions = node?["status"]?["conditions"]?.elements ?? []
             let ready = conditions.first { $0["type"]?.text == "Ready" }
             return ready?["lastHeartbeatTime"]?.text.flatMap { try? Date($0, strategy: .iso8601) }
         }
         guard try await lastHeartbeat() != nil else { return }
-        let answer = try await machines.run(
-            HostScript(.readKubeletStartTime, "date +%s --date \"$(systemctl show --value --property=ActiveEnterTimestamp kubelet)\""),
-            on: name, state: state,
-            doing: "reading kubelet's start time")
+
+        let readStartTime = HostScript(
+            .readKubeletStartTime, "date +%s --date \"$(systemctl show --value --property=ActiveEnterTimestamp kubelet)\"")
+        let answer = try await machines.run(readStartTime, on: name, state: state, doing: "reading kubelet's start time")
         guard let start = Double(answer.text.trimmingCharacters(in: .whitespacesAndNewlines)) else { return }
+
         let restarts = Mutex(ServiceStability([.kubelet]))
         let script = ServiceStability([.kubelet]).script
-        let failure = try await context.poll(every: .milliseconds(500), for: Self.heartbeatTimeout) { lines -> Bool? in
-            if try await lastHeartbeat().map({ $0.timeIntervalSince1970 >= start }) == true { return false }
+        let outcome = try await context.poll(every: .milliseconds(500), for: Self.heartbeatTimeout) { lines -> KubeletOutcome? in
+            if let heartbeat = try await lastHeartbeat(), heartbeat.timeIntervalSince1970 >= start {
+                return .reported
+            }
             lines.report("waiting for kubelet's first heartbeat")
             let output = try await machines.run(script, on: name, state: state, doing: "watching kubelet").text
-            return restarts.withLock { $0.record(output) } == .crashing(.kubelet) ? true : nil
+            let stability = restarts.withLock { $0.record(output) }
+            return stability == .crashing(.kubelet) ? .crashing : nil
         }
-        guard failure != false else { return }
-        throw await machines.failure(
-            of: .kubelet, on: name, state: state, doing: "waiting for kubelet to report",
-            cause: failure == nil ? "it has sent no heartbeat within \(Self.heartbeatTimeout)" : "it keeps crashing")
+        guard outcome != .reported else { return }
+
+        let cause = outcome == .crashing ? "it keeps crashing" : "it has sent no heartbeat within \(Self.heartbeatTimeout)"
+        throw await machines.failure(of: .kubelet, on: name, state: state, doing: "waiting for kubelet to report", cause: cause)
     }
 
     /// Waits for Kubernetes to remove the taints that keep pods off a ready node. That takes some seconds for a node that has come back,
@@ -257,13 +334,15 @@ public struct ClusterDriver: Driver {
     private func waitForOwnTaint(_ name: String, state: ClusterState, cluster: any ClusterAccess, context: StepContext) async throws {
         let isOpen = try await context.pollUntilDone(every: .milliseconds(250), for: Self.readyTimeout) {
             let taints = try await cluster.node(name)?.taints ?? []
-            let taint = taints.first { $0.key == Taint.unreachableKey || $0.key == Taint.notReadyKey && $0.effect == .noSchedule }
+            let taint = taints.first(where: \.keepsPodsOffUnreadyNode)
             return taint.map { "waiting for Kubernetes to remove the taint \($0.key)" }
         }
         guard !isOpen else { return }
+
         // The controller manager removes them from a node that stays ready.
         let isReady = try await cluster.node(name)?.isReady == true
-        let machine = isReady ? state.machines.controlPlane.map(\.name).min() ?? name : name
+        let controlPlaneNode = state.machines.controlPlane.map(\.name).min() ?? name
+        let machine = isReady ? controlPlaneNode : name
         throw await machines.failure(
             of: isReady ? .controllerManager : .kubelet, on: machine, state: state, doing: "waiting for the node to take pods",
             cause: "Kubernetes still taints it as not ready after \(Self.readyTimeout)")
@@ -312,7 +391,10 @@ public struct ClusterDriver: Driver {
                 lines.report("waiting for the node to register")
                 return nil
             }
-            if condition(node) { return node }
+            if condition(node) {
+                return node
+            }
+
             let message = node.conditions.first { $0.type == "Ready" }?.message ?? ""
             lines.report("not \(what) yet" + (message.isEmpty ? "" : ": \(message)"))
             return nil
@@ -323,17 +405,25 @@ public struct ClusterDriver: Driver {
 extension ClusterAccess {
     /// A user-installed network runs in pods, so nodes are untainted before they are ready.
     func hasPodNetwork(_ state: ClusterState) async throws -> Bool {
-        if state.desired.spec.network.connectsPods { return true }
+        if state.desired.spec.network.connectsPods {
+            return true
+        }
         return try await nodes().contains(where: \.isReady)
     }
 }
 
 /// Shares one check for a pod network among the admissions of a run, because the check may list all nodes.
 private actor PodNetworkCheck {
+    /// The seconds after which a missing network is checked again.
+    private static let recheckInterval = 10.0
+
     private var last: (isInstalled: Bool, time: Date)?
 
     func isInstalled(at now: Date, check: @Sendable () async throws -> Bool) async throws -> Bool {
-        if let last, last.isInstalled || now.timeIntervalSince(last.time) < 10 { return last.isInstalled }
+        if let last, last.isInstalled || now.timeIntervalSince(last.time) < Self.recheckInterval {
+            return last.isInstalled
+        }
+
         let isInstalled = try await check()
         last = (isInstalled, now)
         return isInstalled
@@ -343,4 +433,11 @@ private actor PodNetworkCheck {
 extension Taint {
     static let notReadyKey = "node.kubernetes.io/not-ready"
     static let unreachableKey = "node.kubernetes.io/unreachable"
+
+    fileprivate var keepsPodsOffUnreadyNode: Bool {
+        if key == Self.unreachableKey {
+            return true
+        }
+        return key == Self.notReadyKey && effect == .noSchedule
+    }
 }

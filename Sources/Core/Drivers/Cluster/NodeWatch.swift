@@ -4,6 +4,9 @@ import Foundation
 /// A run's cache of all nodes. In a large cluster, it lists them once and then reads only changes, so that the cost of a cordon doesn't
 /// grow with the cluster.
 actor NodeWatch {
+    /// The seconds for which a refresh counts as having just ended.
+    private static let freshTime = 1.0
+
     private var version: String?
     /// The nodes that accept pods, by pool.
     private var available: [String: Set<String>] = [:]
@@ -24,43 +27,48 @@ actor NodeWatch {
     /// have queued up meanwhile share the next one. Calls must not overlap.
     /// - Parameter earlier: the `generation` at which the caller began to wait for its turn.
     func refresh(after earlier: Int, from cluster: any ClusterAccess, state: ClusterState, clock: RunContext) async throws {
-        if generation > earlier, let refreshed, abs(clock.now().timeIntervalSince(refreshed)) < 1 { return }
+        if generation > earlier, let refreshed, abs(clock.now().timeIntervalSince(refreshed)) < Self.freshTime {
+            return
+        }
         generation = generation + 1
         refreshed = nil
-        var changes = version == nil ? nil : try await cluster.nodeChanges(since: version)
+
+        var changes: NodeChanges?
+        if version != nil {
+            changes = try await cluster.nodeChanges(since: version)
+        }
         if changes == nil {
             changes = try await cluster.nodeChanges(since: nil)
-            available = [:]
-            open = [:]
-            balanced = []
-            unschedulable = []
+            forgetAll()
         }
         version = changes?.version
         refreshed = clock.now()
+
         for name in changes?.deleted ?? [] {
             forget(name)
             cordoned.remove(name)
         }
         for node in changes?.changed ?? [] {
             forget(node.name)
-            if node.isReady, node.labels[DesiredNode.excludeFromLoadBalancersLabel] == nil { balanced.insert(node.name) }
-            if node.unschedulable { unschedulable.insert(node.name) }
-            guard node.takesPods else { continue }
-            open[node.name] = node
-            if let pool = state.machines[node.name]?.pool { available[pool, default: []].insert(node.name) }
+            remember(node, state: state)
         }
     }
 
     /// Returns how many other nodes of the pool accept pods, or nil if this node accepts none, so that removing it costs no capacity.
     func availableNodes(in pool: String, besides name: String) -> Int? {
         guard let nodes = available[pool], nodes.contains(name), !cordoned.contains(name) else { return nil }
-        return nodes.count - 1 - cordoned.count(where: nodes.contains)
+        let others = nodes.count - 1
+        return others - cordoned.count(where: nodes.contains)
     }
 
     /// The nodes that accepted pods at the last refresh, and that this run hasn't cordoned since.
     var openNodes: [NodeObservation] { open.values.filter { !cordoned.contains($0.name) } }
 
-    func unavailable(among names: [String]) -> [String] { names.filter { name in !available.values.contains { $0.contains(name) } } }
+    func unavailable(among names: [String]) -> [String] {
+        names.filter { name in
+            !available.values.contains { $0.contains(name) }
+        }
+    }
 
     /// Returns whether an earlier run or a user has cordoned one of the nodes.
     func hasOtherCordon(among names: [String]) -> Bool { !unschedulable.subtracting(cordoned).isDisjoint(with: names) }
@@ -75,8 +83,32 @@ actor NodeWatch {
 
     func recordReleased(_ name: String) { cordoned.remove(name) }
 
+    private func remember(_ node: NodeObservation, state: ClusterState) {
+        if node.isReady, node.labels[DesiredNode.excludeFromLoadBalancersLabel] == nil {
+            balanced.insert(node.name)
+        }
+        if node.unschedulable {
+            unschedulable.insert(node.name)
+        }
+
+        guard node.takesPods else { return }
+        open[node.name] = node
+        if let pool = state.machines[node.name]?.pool {
+            available[pool, default: []].insert(node.name)
+        }
+    }
+
+    private func forgetAll() {
+        available = [:]
+        open = [:]
+        balanced = []
+        unschedulable = []
+    }
+
     private func forget(_ name: String) {
-        for pool in Array(available.keys) { available[pool]?.remove(name) }
+        for pool in Array(available.keys) {
+            available[pool]?.remove(name)
+        }
         balanced.remove(name)
         unschedulable.remove(name)
         open[name] = nil
