@@ -40,7 +40,7 @@ enum LossBench {
             cluster.observation.cluster.workload?.pods.removeAll { $0.traits?.rules?.antiAffinity.first?.topologyKey == zoneLabel }
             let resized = cluster.resized
             let plan = try Planner.roll(cluster.input(resized), .differing)
-            var input = ForecastInput(plan, seen: cluster.observation, state: cluster.state, spec: resized.spec, drain: DrainOverrides())
+            var input = ForecastInput(plan, seen: cluster.observation, state: cluster.state, spec: resized.spec, consents: Consents())
             for name in input.unknownTypes {
                 input.hardware[name] = Hardware(type: InstanceType(name: name, cpus: 8, memoryMiB: 32768), architecture: .amd64)
             }

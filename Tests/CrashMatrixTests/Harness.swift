@@ -140,14 +140,15 @@ struct Harness: Sendable {
     func perform(_ scenario: Scenario, _ failpoints: Failpoints? = nil, interrupt: Interrupt = Interrupt()) async throws {
         var context = context(failpoints)
         context.interrupt = interrupt
-        var drain = DrainOverrides()
-        if scenario.movesVolumes { drain.movesVolumes = true }
+        var consents = Consents()
+        if scenario.movesVolumes { consents.movesVolumes = true }
         switch scenario.action {
         case .create: _ = try await CreateCluster(context)(scenario.wanted, yes: true) { _ in }
-        case .update: _ = try await UpdateCluster(context)(scenario.wanted.name, spec: scenario.wanted, yes: true, drain: drain) { _ in }
+        case .update:
+            _ = try await UpdateCluster(context)(scenario.wanted.name, spec: scenario.wanted, yes: true, consents: consents) { _ in }
         case .roll:
             var options = RollCluster.Options()
-            options.drain = drain
+            options.consents = consents
             _ = try await RollCluster(context)(scenario.wanted.name, spec: scenario.wanted, options: options, yes: true) { _ in }
         case .upgrade: _ = try await UpgradeCluster(context)(scenario.wanted.name, yes: true) { _ in }
         case .restore: _ = try await RestoreCluster(context)(scenario.wanted.name, yes: true) { _ in }

@@ -32,8 +32,8 @@ enum Command: Sendable, Equatable {
         _ context: OperationContext, spec wanted: Cluster?, skipsPodWait: Bool, yes: Bool = true, preview: @Sendable (Plan) -> Void
     ) async throws -> [OperationResult] {
         let name = "demo"
-        var drain = DrainOverrides()
-        if skipsPodWait { drain.skipsPodWait = true }
+        var consents = Consents()
+        if skipsPodWait { consents.skipsPodWait = true }
         switch self {
         case .create:
             guard let wanted else { return [] }
@@ -44,9 +44,9 @@ enum Command: Sendable, Equatable {
                 context.recovery = RecoveryRequest(
                     sshKey: ownKey ? Self.key.privateKeyFile : nil, places: [CloudLocation(.simulated)], mayStart: true)
             }
-            return [try await UpdateCluster(context)(name, spec: wanted, yes: yes, drain: drain, preview: preview)]
+            return [try await UpdateCluster(context)(name, spec: wanted, yes: yes, consents: consents, preview: preview)]
         case .roll(let selection):
-            let options = RollCluster.Options(selection: selection, drain: drain)
+            let options = RollCluster.Options(selection: selection, consents: consents)
             return [try await RollCluster(context)(name, spec: wanted, options: options, yes: yes, preview: preview)]
         case .reconcile: return try await ReconcileCluster(context)(name, spec: wanted, yes: yes, preview: preview)
         case .stop: return [try await StopCluster(context)(name, yes: yes, preview: preview)]
@@ -55,7 +55,7 @@ enum Command: Sendable, Equatable {
             if yes { _ = try await BackupCluster(context)(name) }
             return []
         case .restore(let backup): return try await RestoreCluster(context)(name, backup: backup, yes: yes, preview: preview)
-        case .rotate(let kinds): return try await RotateCluster(context)(name, kinds, drain: drain, yes: yes, preview: preview)
+        case .rotate(let kinds): return try await RotateCluster(context)(name, kinds, consents: consents, yes: yes, preview: preview)
         case .upgrade: return try await UpgradeCluster(context)(name, yes: yes, preview: preview)
         case .keepRelease(let release):
             var spec = try await Inspect(context).spec(name)

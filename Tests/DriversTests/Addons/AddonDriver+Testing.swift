@@ -8,7 +8,7 @@ extension AddonDriver {
     init(api: APIConnection) {
         self.init(
             api: api, stored: NothingStored(), images: nil, cloud: nil, cloudToken: nil, absent: AbsentMachines(),
-            overrides: DrainOverrides(), webhooks: nil)
+            consents: Consents(), webhooks: nil)
     }
 }
 

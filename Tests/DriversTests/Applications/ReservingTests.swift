@@ -22,7 +22,7 @@ import Testing
         let application = try #require(stale.application)
         let status = try #require(try await ApplicationStatus.read(application, from: cluster))
         let plan = Plan(intent: .roll, cluster: StepHarness().state.identity, steps: [])
-        let applications = try #require(ApplicationGuard(for: plan, seen: nil, baseline: nil, drain: DrainOverrides()))
+        let applications = try #require(ApplicationGuard(for: plan, seen: nil, baseline: nil, consents: Consents()))
         #expect(applications.isInterrupted(stale, status))
     }
 
@@ -39,7 +39,7 @@ import Testing
             ApplicationWait(node: node, state: harness.state, cluster: cluster, context: harness.context, kubelets: nil)
         }
         let plan = Plan(intent: .roll, cluster: harness.state.identity, steps: [])
-        let applications = try #require(ApplicationGuard(for: plan, seen: nil, baseline: nil, drain: DrainOverrides()))
+        let applications = try #require(ApplicationGuard(for: plan, seen: nil, baseline: nil, consents: Consents()))
         try await applications.reserve([starting], for: .drain, wait(on: "b"))
         pods.withLock { $0 = [first, late] }
         try await applications.reserve([first], for: .drain, wait(on: "a"))

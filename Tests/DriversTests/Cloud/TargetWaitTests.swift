@@ -22,7 +22,7 @@ import Testing
     private func protection() throws -> ApplicationGuard {
         let steps = [Sample.step(.node, Sample.worker, .cluster(Self.drain)), Sample.step(.machine, Sample.worker, .cloud(.deleteMachine))]
         let plan = Plan(intent: .roll, cluster: harness.state.identity, steps: steps)
-        return try #require(ApplicationGuard(for: plan, seen: nil, baseline: nil, drain: DrainOverrides()))
+        return try #require(ApplicationGuard(for: plan, seen: nil, baseline: nil, consents: Consents()))
     }
 
     /// - Parameter targets: Returns the target states at the given number of seconds after the start.

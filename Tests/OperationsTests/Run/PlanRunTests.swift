@@ -50,7 +50,7 @@ import Testing
         try await Self.busy.copy { harness in
             _ = try await ReplaceSpec(harness.context)(Fixtures.cluster(workers: 2))
             let apply = ApplyPlan(harness.context)
-            let file = try await apply.plan("demo", drain: DrainOverrides(deletesEmptyDirData: true))
+            let file = try await apply.plan("demo", consents: Consents(deletesEmptyDirData: true))
             _ = try await apply(try PlanFile.decode(try file.encoded(), from: "demo.plan"), yes: true) { _ in }
             #expect(try await harness.state().machines.count == 3)
         }

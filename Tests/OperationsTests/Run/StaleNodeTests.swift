@@ -53,7 +53,7 @@ import Testing
             context.recovery = RecoveryRequest(sshKey: nil, mayStart: true)
         }
         let file: PlanFile? = command == .apply ? try await ApplyPlan(context).plan("demo") : nil
-        let drain = DrainOverrides()
+        let consents = Consents()
         return { [context] in
             switch command {
             case .update: try await harness.update()
@@ -61,8 +61,9 @@ import Testing
             case .reconcile: _ = try await ReconcileCluster(context)("demo", yes: true) { _ in }
             case .start: _ = try await StartCluster(context)("demo", yes: true) { _ in }
             case .apply: if let file { _ = try await ApplyPlan(context)(file, yes: true) { _ in } }
-            case .deleteMachine: _ = try await DeleteMachine(context)("demo", machine: Harness.worker, yes: true, drain: drain) { _ in }
-            case .deletePool: _ = try await DeletePool(context)("demo", pool: "batch", yes: true, drain: drain) { _ in }
+            case .deleteMachine:
+                _ = try await DeleteMachine(context)("demo", machine: Harness.worker, yes: true, consents: consents) { _ in }
+            case .deletePool: _ = try await DeletePool(context)("demo", pool: "batch", yes: true, consents: consents) { _ in }
             }
         }
     }

@@ -52,10 +52,9 @@ import Testing
     }
 
     @discardableResult
-    private func roll(_ harness: Harness, _ spec: Cluster, drain: DrainOverrides = DrainOverrides(), yes: Bool = true) async throws -> Plan
-    {
+    private func roll(_ harness: Harness, _ spec: Cluster, consents: Consents = Consents(), yes: Bool = true) async throws -> Plan {
         harness.simulator.monitor?.beginCommand()
-        return try await RollCluster(harness.context)("demo", spec: spec, options: .init(drain: drain), yes: yes) { _ in }.plan
+        return try await RollCluster(harness.context)("demo", spec: spec, options: .init(consents: consents), yes: yes) { _ in }.plan
     }
 
     private func refusal(_ body: () async throws -> Void) async throws -> SlipwayError {
@@ -69,10 +68,10 @@ import Testing
         harness.simulator.with { $0.networks.values.flatMap(\.pods) }.filter(\.isServing)
     }
 
-    private var skipping: DrainOverrides {
-        var drain = DrainOverrides()
-        drain.skipsPodWait = true
-        return drain
+    private var skipping: Consents {
+        var consents = Consents()
+        consents.skipsPodWait = true
+        return consents
     }
 
     // MARK: The last pod
@@ -105,7 +104,7 @@ import Testing
                     $0.workloads["web"]?.annotations[Application.exemptionAnnotation] = "true"
                 }
             }
-            try await roll(harness, Self.spec(Self.resize), drain: way == "flag" ? skipping : DrainOverrides())
+            try await roll(harness, Self.spec(Self.resize), consents: way == "flag" ? skipping : Consents())
             #expect(try await harness.state().machines.values.count { $0.instanceType == "local.medium" } == 2)
             let warning = "1 application was running before, and 1 is not running now: Deployment default/web"
             #expect(harness.events.all.contains { $0.message == warning } == (way == "flag"))
@@ -135,7 +134,7 @@ import Testing
     @Test func slowPodGetsMoreTimeThanTheDrain() async throws {
         try await Self.two.copy { harness in
             try await deploy(harness, on: [Harness.worker]) { $0.startSeconds = 700 }
-            try await roll(harness, Self.spec(Self.resize), drain: DrainOverrides(timeout: Seconds(30)))
+            try await roll(harness, Self.spec(Self.resize), consents: Consents(timeout: Seconds(30)))
             #expect(readyPods(harness).count == 2)
         }
     }
@@ -189,9 +188,9 @@ import Testing
         try await Self.two.copy { harness in
             try await deploy(harness, "blog", replicas: 1)
             try await deploy(harness, "web")
-            var drain = DrainOverrides(deletesEmptyDirData: true)
-            drain.isForced = true
-            let plan = try await roll(harness, Self.spec(Self.resize), drain: drain, yes: false)
+            var consents = Consents(deletesEmptyDirData: true)
+            consents.isForced = true
+            let plan = try await roll(harness, Self.spec(Self.resize), consents: consents, yes: false)
             #expect(plan.outages?.map { "\($0.application): \($0.cause.rawValue)" } == ["Deployment default/blog: single-replica"])
             #expect(plan.consents == [.forceDrain, .deleteEmptyDirData])
         }
@@ -214,7 +213,7 @@ import Testing
             #expect(error.cause.contains("Deployment default/web") && error.hint?.contains("--skip-pod-wait") == true, "\(error)")
             #expect(harness.simulator.changes.all.isEmpty)
             #expect(try await harness.state().desired != spec)
-            _ = try await UpdateCluster(harness.context)("demo", spec: spec, yes: true, drain: skipping) { _ in }
+            _ = try await UpdateCluster(harness.context)("demo", spec: spec, yes: true, consents: skipping) { _ in }
             #expect(try await harness.update(yes: false).plan.isEmpty)
         }
     }
@@ -232,12 +231,12 @@ import Testing
     @Test func savedConsentCoversOnlyTheOutagesThatWereShown() async throws {
         try await Self.two.copy { harness in
             let spec = Self.spec { $0.taints = [Self.taint] }
-            let early = try await ApplyPlan(harness.context).plan("demo", spec: spec, drain: skipping)
+            let early = try await ApplyPlan(harness.context).plan("demo", spec: spec, consents: skipping)
             try await deploy(harness)
             let error = try await expectError(.refused) { _ = try await ApplyPlan(harness.context)(early, yes: true) { _ in } }
             #expect(error.cause.contains("losses that it didn't show: Deployment default/web"), "\(error)")
             #expect(readyPods(harness).count == 2)
-            let late = try await ApplyPlan(harness.context).plan("demo", spec: spec, drain: skipping)
+            let late = try await ApplyPlan(harness.context).plan("demo", spec: spec, consents: skipping)
             _ = try await ApplyPlan(harness.context)(late, yes: true) { _ in }
             #expect(readyPods(harness).isEmpty)
         }
@@ -407,7 +406,7 @@ import Testing
                 return nil
             }
             if skipsPodWait { harness.simulator.monitor?.allow(.applicationsStayUp) }
-            try await roll(harness, Self.spec(Self.resizeInPlace), drain: skipsPodWait ? skipping : DrainOverrides())
+            try await roll(harness, Self.spec(Self.resizeInPlace), consents: skipsPodWait ? skipping : Consents())
             let waiting: [String]? = left.withLock { $0 }
             #expect(waiting == [], "no pod of web was still to be evicted when its database was")
         }

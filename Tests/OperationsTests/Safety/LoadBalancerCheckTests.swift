@@ -25,7 +25,7 @@ import Testing
     @discardableResult
     private func reconcile(zones: [String], on harness: Harness, yes: Bool = true, skipsPodWait: Bool? = nil) async throws -> Plan {
         var options = RollCluster.Options()
-        options.drain.skipsPodWait = skipsPodWait
+        options.consents.skipsPodWait = skipsPodWait
         return try await ReconcileCluster(harness.context)("demo", spec: Self.spec(zones: zones), options: options, yes: yes) { _ in }
             .finalResult.plan
     }

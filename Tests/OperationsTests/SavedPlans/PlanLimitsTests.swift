@@ -29,8 +29,9 @@ import Testing
     private static let resized = spec { $0.pools[0].instanceType = "local.medium" }
 
     /// Returns the plan as `apply` reads it from its file.
-    private func plan(_ spec: Cluster, on harness: Harness, drain: DrainOverrides = DrainOverrides()) async throws -> PlanFile {
-        let file = try await ApplyPlan(harness.context).plan("demo", spec: spec, scope: .reconcile(breaksClients: false), drain: drain)
+    private func plan(_ spec: Cluster, on harness: Harness, consents: Consents = Consents()) async throws -> PlanFile {
+        let file = try await ApplyPlan(harness.context).plan(
+            "demo", spec: spec, scope: .reconcile(breaksClients: false), consents: consents)
         return try PlanFile.decode(try file.encoded(), from: "demo.plan")
     }
 
@@ -128,7 +129,7 @@ import Testing
 
     @Test func resumedPlanKeepsToTheReviewedLosses() async throws {
         try await Self.created.copy { harness in
-            let file = try await plan(Self.resized, on: harness, drain: DrainOverrides(deletesUnmanagedPods: true))
+            let file = try await plan(Self.resized, on: harness, consents: Consents(deletesUnmanagedPods: true))
             await apply(file, on: harness, until: "createMachine")
             harness.simulator.network(try await harness.uid) { SavedConsentTests.Arrival.barePod.add(to: &$0) }
             try await expectRefusal(of: file, on: harness, saying: "the pod default/bare has no controller")

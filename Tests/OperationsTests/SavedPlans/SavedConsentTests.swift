@@ -16,15 +16,15 @@ import Testing
         case budget = "PodDisruptionBudget default/web may be overridden"
         case application = "Deployment default/web may lose its last ready pod"
 
-        var drain: DrainOverrides {
-            var drain = DrainOverrides(timeout: Seconds(30))
+        var consents: Consents {
+            var consents = Consents(timeout: Seconds(30))
             switch self {
-            case .emptyDir: drain.deletesEmptyDirData = true
-            case .barePod: drain.deletesUnmanagedPods = true
-            case .volume: drain.deletesVolumes = true
-            case .budget, .application: drain.isForced = true
+            case .emptyDir: consents.deletesEmptyDirData = true
+            case .barePod: consents.deletesUnmanagedPods = true
+            case .volume: consents.deletesVolumes = true
+            case .budget, .application: consents.isForced = true
             }
-            return drain
+            return consents
         }
 
         func add(to network: inout Simulator.Network) {
@@ -58,14 +58,14 @@ import Testing
     private func expectNewReview(of arrival: Arrival, towards spec: Cluster) async throws {
         try await Self.created.copy { harness in
             let apply = ApplyPlan(harness.context)
-            let early = try await apply.plan("demo", spec: spec, drain: arrival.drain)
+            let early = try await apply.plan("demo", spec: spec, consents: arrival.consents)
             harness.simulator.network(try await harness.uid) { arrival.add(to: &$0) }
             harness.simulator.changes.clear()
             let error = try await expectError(.refused) { _ = try await apply(early, yes: true) { _ in } }
             #expect(error.cause.contains("losses that it didn't show") && error.cause.contains(arrival.rawValue), "\(error)")
             #expect(harness.simulator.changes.all.isEmpty)
 
-            let late = try await apply.plan("demo", spec: spec, drain: arrival.drain)
+            let late = try await apply.plan("demo", spec: spec, consents: arrival.consents)
             #expect(try await apply(late, yes: true) { _ in }.report != nil)
         }
     }
@@ -82,9 +82,9 @@ import Testing
         try await Self.created.copy { harness in
             let uid = try await harness.uid
             harness.simulator.network(uid) { Arrival.emptyDir.add(to: &$0) }
-            var drain = Arrival.emptyDir.drain
-            drain.isForced = true
-            let file = try await ApplyPlan(harness.context).plan("demo", spec: Self.spec { $0.count = 0 }, drain: drain)
+            var consents = Arrival.emptyDir.consents
+            consents.isForced = true
+            let file = try await ApplyPlan(harness.context).plan("demo", spec: Self.spec { $0.count = 0 }, consents: consents)
             harness.simulator.network(uid) { network in
                 network.deploy(Simulator.Workload("api"), on: ["demo-other-a-1"], minAvailable: 2)
                 for index in network.pods.indices {

@@ -30,7 +30,7 @@ import Testing
         }
         model.observation.cluster.workload = .init(pods: pods, budgets: [])
         edit(&model.desired.spec.pools[0])
-        var input = ForecastInput(plan, seen: model.observation, state: model.state, spec: model.desired.spec, drain: DrainOverrides())
+        var input = ForecastInput(plan, seen: model.observation, state: model.state, spec: model.desired.spec, consents: Consents())
         input.hardware["local.medium"] = Hardware(type: InstanceType.local[1], architecture: architecture)
         return input
     }
@@ -87,7 +87,7 @@ import Testing
         var model = try RollTests.outdated(2)
         model.desired.spec.pools[0].name = "small"
         let plan = try Planner.roll(model.input, .differing)
-        var input = ForecastInput(plan, seen: rolled.seen, state: model.state, spec: model.desired.spec, drain: DrainOverrides())
+        var input = ForecastInput(plan, seen: rolled.seen, state: model.state, spec: model.desired.spec, consents: Consents())
         input.hardware = rolled.hardware
         let usage = try #require(ResizedPool.all(input).first?.usage)
         #expect(usage.pool == "small" && usage.replaces == ["nodes"] && usage.after.machines == ["local.medium": 2])

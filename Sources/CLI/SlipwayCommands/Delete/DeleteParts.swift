@@ -23,7 +23,7 @@ struct DeletePoolCommand: AsyncParsableCommand {
     func run() async throws {
         let preview = Preview(console: Console.current, options: run)
         try await CommandContext.building(name, store, run: run, check: check) { context in
-            let result = try await DeletePool(context)(name, pool: pool, yes: run.yes, drain: drain.overrides) { preview.show($0) }
+            let result = try await DeletePool(context)(name, pool: pool, yes: run.yes, consents: drain.consents) { preview.show($0) }
             try preview.finish(result)
         }
     }
@@ -50,7 +50,9 @@ struct DeleteMachineCommand: AsyncParsableCommand {
     func run() async throws {
         let preview = Preview(console: Console.current, options: run)
         try await CommandContext.with(store, run: run, check: check) { context in
-            let result = try await DeleteMachine(context)(name, machine: machine, yes: run.yes, drain: drain.overrides) { preview.show($0) }
+            let result = try await DeleteMachine(context)(name, machine: machine, yes: run.yes, consents: drain.consents) {
+                preview.show($0)
+            }
             try preview.finish(result)
         }
     }

@@ -49,15 +49,15 @@ struct DrainLimits: ParsableArguments {
         return timeout + flags.filter { $0.isSet }.map { $0.name }
     }
 
-    var overrides: DrainOverrides {
-        var overrides = DrainOverrides(
+    var consents: Consents {
+        var consents = Consents(
             timeout: drainTimeout, deletesEmptyDirData: deleteEmptyDirData, deletesUnmanagedPods: deleteUnmanagedPods,
             deletesVolumes: deleteVolumes ? true : nil, deletesCustomObjects: deleteCustomObjects ? true : nil)
-        if moveVolumes { overrides.movesVolumes = true }
-        if deleteManifestData { overrides.deletesManifestData = true }
-        if overwriteManifestData { overrides.overwritesManifestData = true }
-        if forceDrain { overrides.isForced = true }
-        if skipPodWait { overrides.skipsPodWait = true }
-        return overrides
+        if moveVolumes { consents.movesVolumes = true }
+        if deleteManifestData { consents.deletesManifestData = true }
+        if overwriteManifestData { consents.overwritesManifestData = true }
+        if forceDrain { consents.isForced = true }
+        if skipPodWait { consents.skipsPodWait = true }
+        return consents
     }
 }

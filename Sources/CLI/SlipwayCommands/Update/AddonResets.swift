@@ -9,9 +9,9 @@ struct AddonResets: ParsableArguments {
     /// The option as the user would type it.
     var words: [String] { names.flatMap { ["--reset-addon", $0] } }
 
-    func adding(to overrides: DrainOverrides) -> DrainOverrides {
-        var overrides = overrides
-        overrides.resetsAddons = names.isEmpty ? nil : names
-        return overrides
+    func adding(to consents: Consents) -> Consents {
+        var consents = consents
+        consents.resetsAddons = names.isEmpty ? nil : names
+        return consents
     }
 }

@@ -49,7 +49,7 @@ struct Apply: AsyncParsableCommand {
     func run() async throws {
         if let plan { return try await apply(savedIn: plan) }
         let reconcile = Reconciliation(
-            creates: true, opensToWorld: openToWorld, roll: roll, drain: resets.adding(to: drain.overrides), check: check, run: run,
+            creates: true, opensToWorld: openToWorld, roll: roll, consents: resets.adding(to: drain.consents), check: check, run: run,
             store: store)
         try await reconcile(name: nil, files: file)
     }

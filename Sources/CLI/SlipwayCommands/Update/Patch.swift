@@ -43,7 +43,7 @@ struct PatchClusterCommand: AsyncParsableCommand {
         let preview = Preview(console: Console.current, options: run)
         try await CommandContext.building(name, store, run: run, interactive: interactive, check: check) { context in
             let (result, skipsMachines) = try await PatchCluster(context)(
-                name, pool: pool, machine: machine, drain: drain.overrides, yes: run.yes
+                name, pool: pool, machine: machine, consents: drain.consents, yes: run.yes
             ) {
                 preview.show($0)
             }

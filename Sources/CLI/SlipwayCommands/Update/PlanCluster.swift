@@ -85,7 +85,7 @@ struct PlanClusterCommand: AsyncParsableCommand {
             await StoredSpec.printChanges(of: name, by: spec, context: context, console: console)
             var created = try await ApplyPlan(context).plan(
                 name, spec: spec, scope: reconcile ? .reconcile(breaksClients: breakClients) : .update,
-                drain: resets.adding(to: drain.overrides))
+                consents: resets.adding(to: drain.consents))
             if !options.isEmpty { created.options = options + (create ? ["--create"] : []) }
             if graph { console.print(PlanGraph.dot(created.plan)) } else { preview.show(created.plan) }
             if let out { try write(created, to: out, console: console) }

@@ -34,7 +34,7 @@ struct ReconcileClusterCommand: AsyncParsableCommand {
 
     func run() async throws {
         let reconcile = Reconciliation(
-            creates: create, opensToWorld: openToWorld, roll: roll, drain: drain.overrides, check: check, run: run, store: store)
+            creates: create, opensToWorld: openToWorld, roll: roll, consents: drain.consents, check: check, run: run, store: store)
         try await reconcile(name: name, files: file)
     }
 }

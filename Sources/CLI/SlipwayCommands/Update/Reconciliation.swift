@@ -10,7 +10,7 @@ struct Reconciliation {
     var creates: Bool
     var opensToWorld: Bool
     var roll: RollOptions
-    var drain: DrainOverrides
+    var consents: Consents
     var check: CheckOption
     var run: RunOptions
     var store: StoreOptions
@@ -19,7 +19,7 @@ struct Reconciliation {
         let console = Console.current
         let (name, spec) = try await SpecFile.target(name: name, file: files, console: console)
         let preview = Preview(console: console, options: run)
-        var options = RollCluster.Options(drain: drain, removesOnFailure: roll.onFailure == .remove)
+        var options = RollCluster.Options(consents: consents, removesOnFailure: roll.onFailure == .remove)
         options.breaksClients = roll.breakClients
         try await CommandContext.building(name, store, run: run, mayCreate: creates, interactive: roll.interactive, check: check) {
             context in

@@ -96,7 +96,7 @@ struct RollingUpdateCluster: AsyncParsableCommand {
         let console = Console.current
         let (name, spec) = try await SpecFile.target(name: self.name, file: file, console: console)
         let preview = Preview(console: console, options: run)
-        var options = RollCluster.Options(selection: selection, drain: drain.overrides, removesOnFailure: onFailure == .remove)
+        var options = RollCluster.Options(selection: selection, consents: drain.consents, removesOnFailure: onFailure == .remove)
         options.breaksClients = breakClients
         try await CommandContext.building(name, store, run: run, interactive: interactive, check: check) { context in
             await StoredSpec.printChanges(of: name, by: spec, context: context, console: console)

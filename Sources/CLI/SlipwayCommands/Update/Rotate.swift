@@ -51,7 +51,7 @@ struct RotateClusterCommand: AsyncParsableCommand {
         titled.action = "Plan to rotate the \(kinds == [.authorities] ? "certificate authorities" : "keys") of cluster \(name)"
         let preview = titled
         try await CommandContext.with(store, run: run, interactive: interactive, check: check) { context in
-            let results = try await RotateCluster(context)(name, kinds, drain: drain.overrides, yes: run.yes) { preview.show($0) }
+            let results = try await RotateCluster(context)(name, kinds, consents: drain.consents, yes: run.yes) { preview.show($0) }
             try preview.finish(stages: results)
             guard run.yes else { return }
             try await KubeconfigFile.current.exportCreated(name, ttl: AdminCertificate.defaultLifetime, context: context, console: console)

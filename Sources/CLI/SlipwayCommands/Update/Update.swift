@@ -59,7 +59,7 @@ struct UpdateClusterCommand: AsyncParsableCommand {
             }
             await StoredSpec.printChanges(of: name, by: spec, context: context, console: console)
             let result = try await UpdateCluster(context)(
-                name, spec: spec, opensToWorld: openToWorld, yes: run.yes, drain: resets.adding(to: drain.overrides)
+                name, spec: spec, opensToWorld: openToWorld, yes: run.yes, consents: resets.adding(to: drain.consents)
             ) { preview.show($0) }
             try preview.finish(result)
         }

@@ -43,7 +43,7 @@ struct UpgradeClusterCommand: AsyncParsableCommand {
         let assets = try assets.map { try AssetSources.canonical($0) }
         try await CommandContext.building(name, store, run: run, interactive: interactive, check: check) { context in
             let options = UpgradeCluster.Options(
-                version: try await to?.version(toUpgrade: name, assets: assets, context: context), assets: assets, drain: drain.overrides,
+                version: try await to?.version(toUpgrade: name, assets: assets, context: context), assets: assets, consents: drain.consents,
                 breaksClients: breakClients)
             let results = try await UpgradeCluster(context)(name, options: options, yes: run.yes) { preview.show($0) }
             try preview.finish(stages: results)

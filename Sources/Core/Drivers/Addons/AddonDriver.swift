@@ -13,12 +13,12 @@ package struct AddonDriver: Driver {
     /// The cloud's API token, for the add-ons that need it.
     let cloudToken: Secret?
     let absent: AbsentMachines
-    let overrides: DrainOverrides
+    let consents: Consents
     let webhooks: WebhookGate?
 
     package init(
         api: APIConnection, stored: any StoredObjectSource, images: ImageImport?, cloud: (any Cloud)?, cloudToken: Secret?,
-        absent: AbsentMachines, overrides: DrainOverrides, webhooks: WebhookGate?
+        absent: AbsentMachines, consents: Consents, webhooks: WebhookGate?
     ) {
         self.api = api
         self.stored = stored
@@ -26,7 +26,7 @@ package struct AddonDriver: Driver {
         self.cloud = cloud
         self.cloudToken = cloudToken
         self.absent = absent
-        self.overrides = overrides
+        self.consents = consents
         self.webhooks = webhooks
     }
 
@@ -83,7 +83,7 @@ package struct AddonDriver: Driver {
         let live = try await ownership.check(objects)
         let present = Set(live.keys)
         let isUsers = ownership.entry != nil
-        var forecast = ObjectForecast(spec: state.desired.spec, overrides: overrides)
+        var forecast = ObjectForecast(spec: state.desired.spec, consents: consents)
         if isUsers {
             try await forecast.checkData(of: objects, live: live, ownership: ownership, renderings: stored.renderings)
             try await forecast.addLeftovers(of: before, wanted: all, ownership: ownership, renderings: stored.renderings)

@@ -15,14 +15,14 @@ package struct ObjectForecast: Sendable {
     package var rejection: SlipwayError?
     private var losses: [DataLoss] = []
     private let spec: ClusterSpec
-    private let overrides: DrainOverrides
+    private let consents: Consents
 
-    package init(spec: ClusterSpec, overrides: DrainOverrides) {
+    package init(spec: ClusterSpec, consents: Consents) {
         self.spec = spec
-        self.overrides = overrides
+        self.consents = consents
     }
 
-    func allows(_ consent: Plan.Consent, for title: String) -> Bool { overrides.allows(consent, for: title, in: spec) }
+    func allows(_ consent: Plan.Consent, for title: String) -> Bool { consents.allows(consent, for: title, in: spec) }
 
     /// Records a loss that needs consent.
     mutating func addLoss(_ title: String, _ explanation: String, consent: Plan.Consent) {

@@ -88,15 +88,15 @@ package final class ApplicationGuard: Sendable {
     /// - Parameters:
     ///   - seen: the observation that the plan was based on.
     ///   - failedStarts: the machines that the command has failed to bring back from a stop.
-    package init?(for plan: Plan, seen: Observation?, baseline: Baseline?, drain: DrainOverrides, failedStarts: Set<String> = []) {
-        guard drain.skipsPodWait != true, !plan.takesClusterDown else { return nil }
+    package init?(for plan: Plan, seen: Observation?, baseline: Baseline?, consents: Consents, failedStarts: Set<String> = []) {
+        guard consents.skipsPodWait != true, !plan.takesClusterDown else { return nil }
         func machines(where passes: (MachineCondition) -> Bool) -> Set<String> { seen?.machines(where: passes) ?? [] }
         let isAPIReady = seen?.cluster.api.status == .ready
         let nodes = isAPIReady ? (seen?.cluster.nodes ?? []) : []
         let workload = seen?.cluster.workload
 
-        isForced = drain.isForced == true
-        onlyEvicts = drain.onlyEvicts == true
+        isForced = consents.isForced == true
+        onlyEvicts = consents.onlyEvicts == true
         returnPoints = ReturnPoints(plan)
         harmed = HarmedApplications(baseline, pods: workload?.pods)
         allowedDisruptions = workload?.allowedDisruptions ?? [:]

@@ -110,7 +110,7 @@ extension SoakGuard {
         guard !moved.isEmpty else { return }
 
         let noSteps = Plan(intent: .roll, cluster: state.identity, steps: [])
-        guard let applications = ApplicationGuard(for: noSteps, seen: nil, baseline: baseline, drain: DrainOverrides()) else { return }
+        guard let applications = ApplicationGuard(for: noSteps, seen: nil, baseline: baseline, consents: Consents()) else { return }
         var soak = Soak(of: moved, for: time, applications, start: context.run.now())
         try await soak.run(in: context) { _ in
             ApplicationWait(node: "", state: state, cluster: try await access(), context: context, kubelets: nil)

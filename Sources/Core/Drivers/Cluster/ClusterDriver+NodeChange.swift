@@ -32,6 +32,6 @@ extension ClusterDriver {
     }
 
     func drainOptions(for node: String, state: ClusterState) -> DrainOptions {
-        overrides.options(state.desired.spec.pools.first { $0.name == state.machines[node]?.pool })
+        consents.options(state.desired.spec.pools.first { $0.name == state.machines[node]?.pool })
     }
 }

@@ -27,7 +27,7 @@ public struct ClusterDriver: Driver {
     /// The check for stopped kubelets, or nil if the run has no observation to compare them with.
     let kubelets: KubeletCheck?
     /// The user's options, for the evictions that a taint needs.
-    package var overrides = DrainOverrides()
+    package var consents = Consents()
     /// Nil if the plan may not set aside webhooks that are down.
     let webhooks: WebhookGate?
     private let podNetwork = PodNetworkCheck()

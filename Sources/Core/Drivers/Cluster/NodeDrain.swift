@@ -117,7 +117,7 @@ private struct NodeDrain {
 
     /// Whether an earlier run may have begun rollouts that this drain won't continue, because it only evicts.
     private var abandonsEarlierRollouts: Bool {
-        guard let applications = driver.applications else { return driver.overrides.skipsPodWait == true }
+        guard let applications = driver.applications else { return driver.consents.skipsPodWait == true }
         return applications.begunNodes.contains(wait.node) && !applications.workingNodes.contains(wait.node)
     }
 

@@ -44,7 +44,7 @@ package struct HelmChange: Sendable {
     ///   - renderings: returns the stored renderings of `manifests`.
     ///   - hasDefinitions: whether `definitions` have just been applied.
     package init(
-        of release: HelmRelease, overrides: DrainOverrides, after earlier: EarlierSteps = EarlierSteps(), hasDefinitions: Bool = false,
+        of release: HelmRelease, consents: Consents, after earlier: EarlierSteps = EarlierSteps(), hasDefinitions: Bool = false,
         renderings: () async throws -> [StoredObjects]
     ) async throws {
         guard let entry = release.entry, let stored = entry.objects, let files = stored.chart?.files else {
@@ -56,7 +56,7 @@ package struct HelmChange: Sendable {
         parser = HelmObjects(of: release)
         let values = ChartPlaceholders.resolving(stored.inputs.request.values, apiHost: release.state.network?.apiAddress ?? "")
         chart = (files, values)
-        forecast = ObjectForecast(spec: release.state.desired.spec, overrides: overrides)
+        forecast = ObjectForecast(spec: release.state.desired.spec, consents: consents)
         let history = try await release.history()
         let newest = history.last.flatMap { $0.isUninstalled ? nil : $0 }
         operation = newest?.isUnfinishedInstall == false ? .upgrade : .install

@@ -7,13 +7,13 @@ package struct HelmDriver: Driver {
     private let api: APIConnection
     private let stored: any StoredObjectSource
     private let program: (any HelmAccess)?
-    private let overrides: DrainOverrides
+    private let consents: Consents
 
-    package init(api: APIConnection, stored: any StoredObjectSource, program: (any HelmAccess)?, overrides: DrainOverrides) {
+    package init(api: APIConnection, stored: any StoredObjectSource, program: (any HelmAccess)?, consents: Consents) {
         self.api = api
         self.stored = stored
         self.program = program
-        self.overrides = overrides
+        self.consents = consents
     }
 
     package func perform(_ step: Step, in context: StepContext) async throws -> StepOutcome {
@@ -52,7 +52,7 @@ package struct HelmDriver: Driver {
         try await takeOver(newest, of: release, planned: planned, context: context)
         // A pending revision can't be compared, but the plan that began it has shown the same change.
         let reviewed: Step? = newest?.isPending == true && newest?[.digest] == entry.objectsID ? nil : step
-        var change = try await HelmChange(of: release, overrides: overrides, renderings: stored.renderings)
+        var change = try await HelmChange(of: release, consents: consents, renderings: stored.renderings)
         try change.forecast.requireSafe(asReviewedIn: reviewed)
         let inNamespace: JSONValue = ["metadata": ["namespace": .string(release.namespace)]]
         let writer = ObjectWriter(release.cluster.access, state: state, context: context)
@@ -60,7 +60,7 @@ package struct HelmDriver: Driver {
         try await writer.createMissingNamespaces(for: [inNamespace], of: entry.name)
         for object in change.definitions { try await writer.apply(try entry.objects?.completing(object) ?? object, replacing: []) }
         if !change.definitions.isEmpty {
-            change = try await HelmChange(of: release, overrides: overrides, hasDefinitions: true, renderings: stored.renderings)
+            change = try await HelmChange(of: release, consents: consents, hasDefinitions: true, renderings: stored.renderings)
             try change.forecast.requireSafe(asReviewedIn: reviewed)
         }
         let revision = (newest?.number ?? 0) + (change.isInstalledAlready ? 0 : 1)
@@ -112,7 +112,7 @@ package struct HelmDriver: Driver {
     private func uninstall(_ release: HelmRelease, in step: Step, planned: Int, context: StepContext) async throws -> StepOutcome {
         guard let newest = try await release.history().last, newest.isManaged else { return .unchanged }
         try await takeOver(newest, of: release, planned: planned, context: context)
-        var forecast = ObjectForecast(spec: release.state.desired.spec, overrides: overrides)
+        var forecast = ObjectForecast(spec: release.state.desired.spec, consents: consents)
         let base = try await forecast.addUninstall(of: release)
         try forecast.requireSafe(asReviewedIn: step)
         // Helm would miss the objects that a failed upgrade has dropped, and fail at a kind that is gone.

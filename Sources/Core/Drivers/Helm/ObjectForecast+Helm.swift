@@ -4,8 +4,8 @@ package import Planning
 
 extension ObjectForecast {
     /// Creates the forecast for uninstalling a release.
-    package init(uninstalling release: HelmRelease, overrides: DrainOverrides) async throws {
-        self.init(spec: release.state.desired.spec, overrides: overrides)
+    package init(uninstalling release: HelmRelease, consents: Consents) async throws {
+        self.init(spec: release.state.desired.spec, consents: consents)
         try await addUninstall(of: release)
     }
 

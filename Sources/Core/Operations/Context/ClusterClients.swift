@@ -81,7 +81,7 @@ package struct ClusterClients: Sendable {
             api: api, machines: login, cloud: cloud, runID: runID, applications: guards.applications,
             kubelets: seen.map { KubeletCheck(login: login, seen: $0) }, webhooks: webhooks, problems: guards.problems,
             blockers: guards.blockers)
-        cluster.overrides = guards.drain
+        cluster.consents = guards.consents
         cluster.absent = machines.absent
         cluster.surplusWorkers = plan.surplusWorkers(among: seen?.cloud.machines ?? [])
         cluster.volumeMoves = Dictionary(grouping: plan.volumeMoves ?? [], by: \.from)
@@ -89,8 +89,8 @@ package struct ClusterClients: Sendable {
         let addons = AddonDriver(
             api: api, stored: objects, images: machines.images, cloud: cloud, cloudToken: infrastructure.cloudToken,
             absent: machines.absent,
-            overrides: guards.drain, webhooks: webhooks)
-        let releases = HelmDriver(api: api, stored: objects, program: infrastructure.helm, overrides: guards.drain)
+            consents: guards.consents, webhooks: webhooks)
+        let releases = HelmDriver(api: api, stored: objects, program: infrastructure.helm, consents: guards.consents)
         let drivers: [Action.Kind: any Driver] = [
             .cloud: CloudDriver(
                 cloud: cloud, secretsCache: secretsCache, assets: assets, store: store, storeID: storeID, machines: plan.newMachines),

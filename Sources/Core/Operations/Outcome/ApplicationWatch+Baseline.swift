@@ -91,7 +91,7 @@ extension ApplicationWatch {
     }
 
     /// A restore brings back other pods than the baseline knows.
-    private var isBaselineWaived: Bool { drain.skipsPodWait == true || command == .restore }
+    private var isBaselineWaived: Bool { consents.skipsPodWait == true || command == .restore }
 
     private mutating func binding(_ stored: Baseline?) -> Baseline? {
         guard command.appliesSpec, stored?.isTakenBack(by: desired.spec) == true else { return stored }

@@ -15,7 +15,7 @@ struct ApplicationWatch: Sendable {
     let open: ClusterSession
     let command: CommandKind
     let desired: Cluster
-    let drain: DrainOverrides
+    let consents: Consents
     /// The applications that were running when the command first read the pods.
     private var runningApplications: Set<Application>?
     /// The nodes that each application had pods on then.
@@ -31,11 +31,11 @@ struct ApplicationWatch: Sendable {
     /// The baseline of a change that the command takes back.
     var droppedBaseline: Baseline?
 
-    init(open: ClusterSession, command: CommandKind, desired: Cluster, drain: DrainOverrides) {
+    init(open: ClusterSession, command: CommandKind, desired: Cluster, consents: Consents) {
         self.open = open
         self.command = command
         self.desired = desired
-        self.drain = drain
+        self.consents = consents
     }
 
     /// Call this with the observation of each stage.
@@ -53,7 +53,7 @@ struct ApplicationWatch: Sendable {
     func verifyRunning(after plans: [Plan], stopped: Set<Application>) async throws {
         let before = stopped.union(plans.contains(where: \.mayEndPods) ? runningApplications ?? [] : [])
         guard !before.isEmpty, !plans.contains(where: \.takesClusterDown) else { return }
-        let isWaived = drain.skipsPodWait == true
+        let isWaived = consents.skipsPodWait == true
         let given = plans.flatMap { $0.outages ?? [] }.filter { $0.cause == .nowhereToGo }.map(\.application)
         let state = try await open.session.known()
         let cluster = try await open.clusterAccess(state)

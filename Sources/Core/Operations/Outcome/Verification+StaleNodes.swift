@@ -29,7 +29,7 @@ extension Verification {
         let seen = try await open.clients.observe(state, inspecting: Observer.Inspection(logins: []))
         guard seen.cluster.api.status == .ready else { return }
         if !seen.staleNodes(of: state).isEmpty {
-            let planner = StagePlanner(open: open, initial: state, desired: desired, drain: drain)
+            let planner = StagePlanner(open: open, initial: state, desired: desired, consents: consents)
             let planned = try await planner.plan { Planner.deleteStaleNodes($0) }
             guard !planned.plan.isEmpty else { return }
             let names = planned.plan.targets(of: .deleteNode).sorted()

@@ -17,7 +17,7 @@ extension Verification {
     /// as it may resume a reset that was interrupted here.
     /// - Throws: `.failed` if they don't.
     func verifyDNSReset() async throws {
-        guard drain.resetsAddons?.contains(AddonSpec.dns) == true else { return }
+        guard consents.resetsAddons?.contains(AddonSpec.dns) == true else { return }
         let state = try await open.session.known()
         let failures = try await open.context.observeUntilNone(on: open.cloud.provider) { [open, prober] () -> [String] in
             let seen = try await open.clients.observe(state, .health)

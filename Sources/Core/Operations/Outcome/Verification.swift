@@ -8,7 +8,7 @@ struct Verification {
     let open: ClusterSession
     let command: CommandKind
     let desired: Cluster
-    let drain: DrainOverrides
+    let consents: Consents
 
     /// Marks the work as finished between the checks, so that a rerun repeats a check that failed, and no step that is done.
     /// - Parameters:

@@ -86,7 +86,7 @@ struct CommandPlanner {
         let names = TerminalText.listed(awaited.map(\.description), atMost: 3)
         open.context.say("waiting for applications that ran before the cluster was stopped: \(names)")
         let nodes = Set(awaited.flatMap { starting[$0] ?? [] }.compactMap(\.node))
-        await ApplicationWatch(open: open, command: run.command, desired: desired, drain: run.drain).awaitStartingPods(on: nodes)
+        await ApplicationWatch(open: open, command: run.command, desired: desired, consents: run.consents).awaitStartingPods(on: nodes)
         return true
     }
 
@@ -175,7 +175,7 @@ struct CommandPlanner {
         var plan = first.plan.followed(by: outlook.plans, areCertain: first.knowsLaterStages)
         plan.intent = outlook.intent ?? plan.intent
         if plan.needsRoll != true { plan = plan.withoutRollAdvice }
-        var whole = Planned(plan: plan, desired: loaded, state: first.state, seen: seen, facts: first.facts, drain: first.drain)
+        var whole = Planned(plan: plan, desired: loaded, state: first.state, seen: seen, facts: first.facts, consents: first.consents)
         whole.plan = try await planner.annotator(for: whole, isPreview: isPreview).annotate(plan, combining: [annotated] + outlook.plans)
         return whole
     }

@@ -17,7 +17,7 @@ struct HelmSequence {
     let open: ClusterSession
     let state: ClusterState
     let seen: Observation
-    let drain: DrainOverrides
+    let consents: Consents
     private var spec: ClusterSpec { state.desired.spec }
 
     /// - Parameter others: the plan's steps before these.
@@ -58,11 +58,11 @@ struct HelmSequence {
         let release = try await HelmRelease(
             step.address.name, state: state, api: open.clients.api, program: open.infrastructure.helm, run: open.context.run)
         switch step.action.name {
-        case .uninstallRelease: return Turn(step: step, forecast: try await ObjectForecast(uninstalling: release, overrides: drain))
+        case .uninstallRelease: return Turn(step: step, forecast: try await ObjectForecast(uninstalling: release, consents: consents))
         case .applyRelease:
-            let change = try await HelmChange(of: release, overrides: drain, after: earlier, renderings: open.clients.objects.renderings)
+            let change = try await HelmChange(of: release, consents: consents, after: earlier, renderings: open.clients.objects.renderings)
             return Turn(step: step, forecast: change.forecast, change: change)
-        default: return Turn(step: step, forecast: ObjectForecast(spec: spec, overrides: drain))
+        default: return Turn(step: step, forecast: ObjectForecast(spec: spec, consents: consents))
         }
     }
 

@@ -90,7 +90,7 @@ extension PlanAnnotator {
             let addon = desired.spec.wantedAddons.first { $0.name == name }
             let objects = try addon?.outline(AddonInput(desired, of: state, for: version)) ?? []
             let record = addonRecords.first { $0.name == name }
-            var forecast = ObjectForecast(spec: desired.spec, overrides: drain)
+            var forecast = ObjectForecast(spec: desired.spec, consents: consents)
             forecast.objects = plan.steps[index].objects
             try await forecast.addLeftovers(of: record, wanted: objects, ownership: ownership, renderings: renderings)
             if action.name == .removeAddon, name == AddonSpec.loadBalancerController {

@@ -29,10 +29,12 @@ extension PlanAnnotator {
         let steps = slots.map { plan.steps[$0] }
         let turns: [HelmSequence.Turn]
         if seen.cluster.api.status == .ready {
-            let sequence = HelmSequence(open: open, state: state.showing(desired).refreshed(by: seen.cloud), seen: seen, drain: drain)
+            let sequence = HelmSequence(open: open, state: state.showing(desired).refreshed(by: seen.cloud), seen: seen, consents: consents)
             turns = try await sequence.turns(of: steps, after: Array(plan.steps[..<first]))
         } else {
-            turns = steps.map { HelmSequence.Turn(step: $0, forecast: Self.forecastWithoutCluster($0, spec: desired.spec, drain: drain)) }
+            turns = steps.map {
+                HelmSequence.Turn(step: $0, forecast: Self.forecastWithoutCluster($0, spec: desired.spec, consents: consents))
+            }
         }
         var after = plan.steps[first].after
         for (slot, turn) in zip(slots, turns) {
@@ -59,9 +61,9 @@ extension PlanAnnotator {
         return plan
     }
 
-    private static func forecastWithoutCluster(_ step: Step, spec: ClusterSpec, drain: DrainOverrides) -> ObjectForecast {
+    private static func forecastWithoutCluster(_ step: Step, spec: ClusterSpec, consents: Consents) -> ObjectForecast {
         let stored = spec.helmReleases?.first { $0.releaseID == step.address.name }?.objects
-        var forecast = ObjectForecast(spec: spec, overrides: drain)
+        var forecast = ObjectForecast(spec: spec, consents: consents)
         forecast.objects = stored?.outline.map { ObjectChange($0.objectTitle, .create) }
         if let problem = stored?.chart?.renderingProblem {
             forecast.warnings = ["\(step.address.name) can't be rendered without a cluster, and may fail: \(problem)"]

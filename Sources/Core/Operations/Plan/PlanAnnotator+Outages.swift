@@ -17,7 +17,7 @@ extension PlanAnnotator {
         plan.startsFirst = forecast.startsFirst.isEmpty ? nil : forecast.startsFirst
         plan.warnings += Planner.warnings(onBudgetsBlocking: plan, seen: seen)
         plan.warnings += plan.warnings(onOverduePodsIn: seen, now: open.context.run.now())
-        let soaks = SoakTimes(of: plan, state: state, spec: desired.spec, seen: seen, drain: drain).notes
+        let soaks = SoakTimes(of: plan, state: state, spec: desired.spec, seen: seen, consents: consents).notes
         if !soaks.isEmpty { plan.notes = (plan.notes ?? []) + soaks }
         let stranded = Set(outages.filter { $0.cause == .nowhereToGo }.map { "\($0.application.namespace)/\($0.application.name)" })
         let disrupted = plan.targets(of: .drainNode).union(plan.disruptions.map(\.machine))
@@ -32,28 +32,29 @@ extension PlanAnnotator {
             plan.pools = (plan.pools ?? []) + [pool.usage]
             plan.warnings += pool.warnings
         }
-        plan.warnings += Planner.refusedPods(taintedBy: plan, seen: seen, drain: drain).map {
+        plan.warnings += Planner.refusedPods(taintedBy: plan, seen: seen, consents: consents).map {
             "pod \($0.pod.title) doesn't tolerate its node's new taint: \($0.why); its eviction needs \($0.flag)"
         }
         plan.warnings += try await warnings(onHarmBefore: plan)
         plan.outages = outages.isEmpty ? nil : outages
-        plan.consents = plan.isEmpty || drain.consents.isEmpty ? nil : drain.consents
+        plan.consents = plan.isEmpty || consents.granted.isEmpty ? nil : consents.granted
         return plan
     }
 
     private func forecastInput(for plan: Plan, combining stages: [Plan]) -> ForecastInput {
-        let single = ForecastInput(plan, seen: seen, state: state, spec: desired.spec, drain: drain)
+        let single = ForecastInput(plan, seen: seen, state: state, spec: desired.spec, consents: consents)
         guard stages.count > 1 else { return single }
         let down = seen.machines(of: state) { !$0.isInService }
         let returning = down.intersection(stages.dropLast().flatMap(\.steps).map(\.machineName))
         var stages = stages
         stages[stages.count - 1].volumeMoves = plan.volumeMoves
-        return ForecastInput(stages: stages, returning: returning, seen: seen, state: state, spec: desired.spec, drain: drain) ?? single
+        return ForecastInput(stages: stages, returning: returning, seen: seen, state: state, spec: desired.spec, consents: consents)
+            ?? single
     }
 
     /// Names the applications that an earlier run has harmed, and that the plan would wait for.
     private func warnings(onHarmBefore plan: Plan) async throws -> [Advice] {
-        guard plan.mayEndPods, !plan.takesClusterDown, drain.skipsPodWait != true, let pods = seen.cluster.workload?.pods,
+        guard plan.mayEndPods, !plan.takesClusterDown, consents.skipsPodWait != true, let pods = seen.cluster.workload?.pods,
             let baseline = try await open.notes().baseline, !baseline.isTakenBack(by: desired.spec)
         else { return [] }
         let cluster = try await open.clusterAccess(state.refreshed(by: seen.cloud))

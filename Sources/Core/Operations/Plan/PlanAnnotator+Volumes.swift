@@ -9,7 +9,7 @@ extension PlanAnnotator {
 
     /// - Throws: `.refused` if a volume can't be moved.
     func addingVolumeMoves(to plan: Plan, combining stages: [Plan]) async throws -> Plan {
-        guard drain.movesVolumes == true else { return plan }
+        guard consents.movesVolumes == true else { return plan }
         let moves = try await VolumeMovePlanner.moves(of: plan, combining: stages, seen: seen, state: state).concurrentMap(
             atOnce: 8, measured)
         guard !moves.isEmpty else { return plan }

@@ -10,7 +10,7 @@ struct PlanAnnotator: Sendable {
     let desired: Cluster
     let state: ClusterState
     let seen: Observation
-    let drain: DrainOverrides
+    let consents: Consents
     let helmTurn: HelmTurn
     let fullZones: [String: Set<String>]
     let isPreview: Bool
@@ -105,7 +105,7 @@ struct PlanAnnotator: Sendable {
 extension StagePlanner {
     func annotator(for planned: Planned, isPreview: Bool = false) -> PlanAnnotator {
         PlanAnnotator(
-            open: open, desired: planned.desired, state: planned.state, seen: planned.seen, drain: planned.drain, helmTurn: helmTurn,
+            open: open, desired: planned.desired, state: planned.state, seen: planned.seen, consents: planned.consents, helmTurn: helmTurn,
             fullZones: fullZones, isPreview: isPreview)
     }
 

@@ -11,5 +11,5 @@ struct Planned: Sendable {
     let seen: Observation
     /// The part of the observation that the planner was given.
     let facts: Observation
-    let drain: DrainOverrides
+    let consents: Consents
 }

@@ -11,7 +11,7 @@ struct StagePlanner: Sendable {
     /// The state before the command. A pool may be short of machines between two stages, which must not lower its desired size.
     let initial: ClusterState
     var desired: Cluster
-    var drain = DrainOverrides()
+    var consents = Consents()
     var helmTurn = HelmTurn.never
     var isReconciling = false
     /// The plans that this stage's planner has already made, as far as they were applied.
@@ -66,7 +66,7 @@ struct StagePlanner: Sendable {
             var input = PlanningInput(
                 desired: loaded.sized(by: initial), state: state, observation: observation,
                 hasSecrets: version != nil || prediction?.createdSecrets == true, content: content, now: open.context.run.now(),
-                drain: drain)
+                consents: consents)
             input.fullZones = fullZones
             input.helmTurn = helmTurn
             input.isReconciling = isReconciling
@@ -76,10 +76,10 @@ struct StagePlanner: Sendable {
             var plan = Planner.addingLastSteps(to: try planner(input), input)
             let isAPIDown = state.etcd.isInitialised && seen.cluster.api.status != .ready
             if isAPIDown, plan.steps.contains(where: \.needsAPIToPlan) { plan.addonsAreUnknown = true }
-            return Planned(plan: plan, desired: loaded, state: state, seen: seen, facts: input.observation, drain: drain)
+            return Planned(plan: plan, desired: loaded, state: state, seen: seen, facts: input.observation, consents: consents)
         }
 
-        if let names = drain.resetsAddons, prediction == nil {
+        if let names = consents.resetsAddons, prediction == nil {
             let current = if let seen { seen } else { try await observe() }
             return try plan(with: try await addingEdits(of: names, to: current, desired: loaded))
         }

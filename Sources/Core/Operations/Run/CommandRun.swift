@@ -27,7 +27,7 @@ struct CommandRun {
     private var desired: Cluster { planner.desired }
     private var kind: CommandKind { run.command }
     private var runName: String { open.context.name(of: kind) }
-    private var verification: Verification { Verification(open: open, command: kind, desired: desired, drain: run.drain) }
+    private var verification: Verification { Verification(open: open, command: kind, desired: desired, consents: run.consents) }
 
     init(_ command: CommandPlan, of run: PlanRun, planner: StagePlanner, bounds: RunBounds, amended: Cluster?) {
         self.run = run
@@ -36,7 +36,7 @@ struct CommandRun {
         self.planner = planner
         self.bounds = bounds
         stages = command.stages
-        applications = ApplicationWatch(open: planner.open, command: run.command, desired: planner.desired, drain: run.drain)
+        applications = ApplicationWatch(open: planner.open, command: run.command, desired: planner.desired, consents: run.consents)
     }
 
     /// - Parameter show: called with each stage after the first.
@@ -234,7 +234,7 @@ struct CommandRun {
         }
 
         // A rerun soaks the applications that this run has moved, and only the baseline shows which those are.
-        let soaks = SoakTimes(of: plan, state: planned.state, spec: desired.spec, seen: planned.seen, drain: planned.drain)
+        let soaks = SoakTimes(of: plan, state: planned.state, spec: desired.spec, seen: planned.seen, consents: planned.consents)
         if soaks.byMachine.isEmpty {
             await applications.dropBaselineIfUnharmed()
         }

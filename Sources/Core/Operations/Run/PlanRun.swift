@@ -16,7 +16,7 @@ struct PlanRun {
     var planner: PlanMaker
     /// Derives the spec from the state. For a narrow command, that state has the applied spec instead of the stored one.
     var desired: (ClusterState) throws -> Cluster = { $0.desired }
-    var drain = DrainOverrides()
+    var consents = Consents()
     var acceptedRisks: Set<Risk> = []
     /// Plans a stage that comes before all others, unless it has no steps.
     var opening: PlanMaker?
@@ -118,7 +118,7 @@ extension OperationContext {
             let result = try await work(prepared)
             // A run reports them itself, because its steps may resolve some.
             if !yes, command.appliesSpec {
-                let verification = Verification(open: open, command: command, desired: desired, drain: run.drain)
+                let verification = Verification(open: open, command: command, desired: desired, consents: run.consents)
                 try await verification.reportLastingWarnings(seen: prepared.command.first.seen)
             }
             return result

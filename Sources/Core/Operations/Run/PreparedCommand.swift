@@ -15,7 +15,7 @@ struct PreparedCommand {
         self.target = target
         let initial = try await open.session.known()
         var planner = StagePlanner(
-            open: open, initial: initial, desired: desired, drain: run.drain, helmTurn: run.command.helmTurn,
+            open: open, initial: initial, desired: desired, consents: run.consents, helmTurn: run.command.helmTurn,
             isReconciling: run.command.reconciles)
         var saved: SavedPlanRun?
         if let file = run.savedPlan {

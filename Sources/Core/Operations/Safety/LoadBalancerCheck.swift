@@ -43,7 +43,7 @@ struct LoadBalancerCheck {
     private func verdict(onStranding balancers: [ServiceBalancer], movingTo zones: Set<String>) -> Verdict {
         let reached = Set(balancers.flatMap { $0.zones ?? [] })
         let cause = "the load balancer \(Self.names(balancers)) reaches only \(Self.list(reached)), where no worker is left"
-        guard planned.drain.skipsPodWait != true else { return .informs("\(cause), so its Service goes offline") }
+        guard planned.consents.skipsPodWait != true else { return .informs("\(cause), so its Service goes offline") }
 
         let flag = ShellCommand([Plan.Consent.skipPodWait.rawValue])
         let consent: Advice = accepting.map { "\(slipway: "\($0) \(flag)")" } ?? "\(flag)"

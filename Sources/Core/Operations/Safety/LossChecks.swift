@@ -7,7 +7,7 @@ struct LossChecks {
     let plan: Plan
     let state: ClusterState
     let seen: Observation
-    let drain: DrainOverrides
+    let consents: Consents
     /// The command that takes the flags which allow the losses, or nil for the running command.
     let accepting: ShellCommand?
 
@@ -43,7 +43,7 @@ struct LossChecks {
 
     /// Returns whether adding `--move-volumes` would save all of them.
     private func canMove(_ volumes: [BoundVolume]) -> Bool {
-        guard state.desired.spec.cloud.provider.traits.movesVolumes, drain.movesVolumes != true else { return false }
+        guard state.desired.spec.cloud.provider.traits.movesVolumes, consents.movesVolumes != true else { return false }
         let working = seen.machines(where: \.isWorking)
         return volumes.allSatisfy { working.contains($0.movableFolder?.node ?? "") }
     }
@@ -63,7 +63,7 @@ struct LossChecks {
         let options: Advice =
             if canMove {
                 "move the data to another machine, with a short downtime: \(command(with: [.moveVolumes])); or \(loss)"
-            } else if drain.movesVolumes == true {
+            } else if consents.movesVolumes == true {
                 "\(Self.limitsOfMoves); \(loss)"
             } else {
                 loss
@@ -80,7 +80,7 @@ struct LossChecks {
     var pods: Verdict? {
         guard plan.mayEndPods else { return nil }
         let drained = Planner.refusedPods(plan, workload: seen.cluster.workload).filter { !$0.pod.belongsToJob }
-        let tainted = Planner.refusedPods(taintedBy: plan, seen: seen, drain: drain)
+        let tainted = Planner.refusedPods(taintedBy: plan, seen: seen, consents: consents)
         let refused = drained + tainted
         guard let first = refused.first else { return nil }
 

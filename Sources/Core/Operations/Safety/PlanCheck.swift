@@ -67,7 +67,7 @@ struct PlanChecks {
     /// Returns nil if the check has nothing to say.
     private func verdict(of check: PlanCheck) async throws -> Verdict? {
         let losses = LossChecks(
-            plan: plan, state: state, seen: planned.seen, drain: planned.drain, accepting: run.commandAcceptingLosses(on: state.name))
+            plan: plan, state: state, seen: planned.seen, consents: planned.consents, accepting: run.commandAcceptingLosses(on: state.name))
         switch check {
         case .objects: return deliversSpec ? losses.objects : nil
         case .volumes: return losses.volumes

@@ -7,7 +7,7 @@ struct ReviewedPlan: Sendable {
     let plan: Plan
     /// The admitted observation that the plan was based on. Nil for a delete, which reads only the cloud.
     let seen: Observation?
-    let drain: DrainOverrides
+    let consents: Consents
     /// The baseline that the run is held to.
     var baseline: Baseline?
     /// The workers that a later stage of the command deletes.
@@ -18,7 +18,7 @@ struct ReviewedPlan: Sendable {
     fileprivate init(_ audited: AuditedPlan, of planned: Planned) {
         plan = audited.plan
         seen = planned.seen
-        drain = planned.drain
+        consents = planned.consents
     }
 
     /// Reviews a plan that only tidies up after another. The audit suffices, because it drains nothing that serves.
@@ -33,7 +33,7 @@ struct ReviewedPlan: Sendable {
         let permissions = CommandKind.delete.permissions
         self.plan = try AuditedPlan(plan, state: state, observation: Observation(cloud: seen), permissions: permissions).plan
         self.seen = nil
-        drain = DrainOverrides()
+        consents = Consents()
     }
 }
 

@@ -7,7 +7,7 @@ import Planning
 package struct RunGuards: Sendable {
     /// The observation that the plan was based on, or nil if it needs none.
     let seen: Observation?
-    let drain: DrainOverrides
+    let consents: Consents
     let gate: DisruptionGate?
     let applications: ApplicationGuard?
     let soaks: SoakTimes?
@@ -19,7 +19,7 @@ package struct RunGuards: Sendable {
 
     /// A rehearsal has only simulated machines, and no workloads to protect.
     package static let forRehearsal = RunGuards(
-        seen: nil, drain: DrainOverrides(), gate: nil, applications: nil, soaks: nil, check: nil, leaving: nil, problems: { _ in [] },
+        seen: nil, consents: Consents(), gate: nil, applications: nil, soaks: nil, check: nil, leaving: nil, problems: { _ in [] },
         blockers: { _, _ in [] })
 }
 

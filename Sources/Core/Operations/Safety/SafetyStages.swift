@@ -23,10 +23,10 @@ extension ClusterSession {
 
         let gate = DisruptionGate(for: plan, api: clients.api, cloud: cloud)
         let applications = ApplicationGuard(
-            for: plan, seen: seen, baseline: reviewed.baseline, drain: reviewed.drain, failedStarts: reviewed.failedStarts)
-        let soaks = SoakTimes(of: plan, state: state, spec: state.desired.spec, seen: seen, drain: reviewed.drain)
+            for: plan, seen: seen, baseline: reviewed.baseline, consents: reviewed.consents, failedStarts: reviewed.failedStarts)
+        let soaks = SoakTimes(of: plan, state: state, spec: state.desired.spec, seen: seen, consents: reviewed.consents)
         return RunGuards(
-            seen: seen, drain: reviewed.drain, gate: gate, applications: applications, soaks: soaks, check: context.check,
+            seen: seen, consents: reviewed.consents, gate: gate, applications: applications, soaks: soaks, check: context.check,
             leaving: LeavingWorkers(reviewed.leaving, in: plan),
             problems: { try await problems($0, leaving: leaving, broken: degraded, checks: checks) },
             blockers: { try await checks.blockers(toDraining: $0, state: $1) })

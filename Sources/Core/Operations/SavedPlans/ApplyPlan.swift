@@ -23,12 +23,12 @@ public struct ApplyPlan: Sendable {
 
     /// Creates a plan as `slipway plan` does, and returns it as a plan file.
     public func plan(
-        _ name: String, spec: Cluster? = nil, scope: Scope = .update, drain: DrainOverrides = DrainOverrides()
+        _ name: String, spec: Cluster? = nil, scope: Scope = .update, consents: Consents = Consents()
     ) async throws -> PlanFile {
         _ = try await context.recoveredState(of: name, spec: spec)
         var run = PlanRun(
             command: .apply(planDigest: nil), planner: Self.update(with: nil),
-            desired: { try (spec ?? $0.desired).merged(with: $0.desired) }, drain: drain,
+            desired: { try (spec ?? $0.desired).merged(with: $0.desired) }, consents: consents,
             // It is `apply` that needs the flag.
             acceptedRisks: [.openToWorld])
         if case .reconcile(let breaksClients) = scope {
@@ -55,7 +55,7 @@ public struct ApplyPlan: Sendable {
             }
             plan.limits = prepared.command.limits
         }
-        var file = try PlanFile(state: first.state, desired: desired, facts: first.facts, plan: plan, drain: run.drain)
+        var file = try PlanFile(state: first.state, desired: desired, facts: first.facts, plan: plan, consents: run.consents)
         file.breaksClients = run.acceptedRisks.contains(.breakClients) ? true : nil
         file.missingConsents = prepared.review.findings.missingConsents
         file.store = context.store.location
@@ -86,7 +86,7 @@ public struct ApplyPlan: Sendable {
         _ file: PlanFile, opensToWorld: Bool = false, yes: Bool, preview: @Sendable (Plan) -> Void
     ) async throws -> OperationResult {
         let digest = try file.digest
-        let drain = file.overrides
+        let consents = file.consents
         let desired = try await context.openSecretFiles(file.secretFiles, into: file.desired)
         let location = context.store.location
         var run = PlanRun(
@@ -94,7 +94,7 @@ public struct ApplyPlan: Sendable {
             desired: { state in
                 guard state.lineage == file.lineage else { throw file.refusal(ofAnotherClusterIn: location) }
                 return desired
-            }, drain: drain, acceptedRisks: opensToWorld ? [.openToWorld] : [], savedPlan: file)
+            }, consents: consents, acceptedRisks: opensToWorld ? [.openToWorld] : [], savedPlan: file)
         if file.plan.limits != nil {
             run.command = .applyWithinLimits(planDigest: digest)
             run.planner = Self.reconcile

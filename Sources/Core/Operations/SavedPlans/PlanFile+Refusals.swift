@@ -46,9 +46,10 @@ extension PlanFile {
     /// Describes the losses that the file's consents would allow in `current`, and didn't allow at the review. Nil if there are none.
     func unreviewedLosses(of current: Plan, seen: Observation) -> String? {
         // Without a consent, the run refuses a loss anyway.
-        guard let consents = drain?.consents, !consents.isEmpty else { return nil }
+        let granted = consents.granted
+        guard !granted.isEmpty else { return nil }
         let reviewed = plan.withForecastSteps
-        let losses = ConsentedLosses(of: current, seen: seen).added(since: ConsentedLosses(of: reviewed, seen: facts), under: consents)
+        let losses = ConsentedLosses(of: current, seen: seen).added(since: ConsentedLosses(of: reviewed, seen: facts), under: granted)
         return losses.isEmpty ? nil : "the plan would cause losses that it didn't show: \(losses.joined(separator: "; "))"
     }
 }

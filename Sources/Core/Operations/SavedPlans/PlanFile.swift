@@ -30,8 +30,8 @@ public struct PlanFile: Codable, Sendable, Equatable {
     /// The content of new secret files, encrypted with the store's key.
     public var secretFiles: String?
     public var plan: Plan
-    /// The drain options, or nil if none were given.
-    public var drain: DrainOverrides?
+    /// The consents, under the name that the file has for them. Nil if none were given.
+    public var drain: Consents?
     /// The SHA-256 of the plan's limits, or nil if it has none.
     public var limitsDigest: String?
     /// True if a new release may be installed while clients use APIs that it has removed.
@@ -45,15 +45,15 @@ public struct PlanFile: Codable, Sendable, Equatable {
     /// The flags without which `apply` would refuse the plan. Only known when it is created.
     @Transient public var missingConsents: [Plan.Consent]?
 
-    /// The options that the plan is applied with.
-    var overrides: DrainOverrides {
-        var overrides = drain ?? DrainOverrides()
-        overrides.onlyEvicts = preparesSinglePods != true
-        return overrides
+    /// The consents that the plan is applied with.
+    var consents: Consents {
+        var consents = drain ?? Consents()
+        consents.onlyEvicts = preparesSinglePods != true
+        return consents
     }
 
     /// - Parameter facts: the observation that the planner used.
-    init(state: ClusterState, desired: Cluster, facts: Observation, plan: Plan, drain: DrainOverrides) throws {
+    init(state: ClusterState, desired: Cluster, facts: Observation, plan: Plan, consents: Consents) throws {
         formatVersion = plan.limits == nil ? 1 : PlanFile.currentFormatVersion
         limitsDigest = try plan.limits.map { try PlanFile.digest($0) }
         lineage = state.lineage
@@ -64,7 +64,7 @@ public struct PlanFile: Codable, Sendable, Equatable {
         stored = state.desired
         self.desired = desired
         self.plan = plan
-        self.drain = drain == DrainOverrides() ? nil : drain
+        drain = consents == Consents() ? nil : consents
         preparesSinglePods = true
     }
 

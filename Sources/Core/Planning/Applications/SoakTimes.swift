@@ -8,8 +8,8 @@ public struct SoakTimes: Sendable {
 
     /// A broken machine has no soak time, because its replacement may be the cure. Neither has the keeper's work, which would block its
     /// other repairs.
-    public init(of plan: Plan, state: ClusterState, spec: ClusterSpec, seen: Observation?, drain: DrainOverrides) {
-        guard plan.intent != .repair, drain.skipsPodWait != true, let seen else { return }
+    public init(of plan: Plan, state: ClusterState, spec: ClusterSpec, seen: Observation?, consents: Consents) {
+        guard plan.intent != .repair, consents.skipsPodWait != true, let seen else { return }
         guard spec.pools.contains(where: { $0.update.soak != nil }) else { return }
 
         let drained = plan.targets(of: .drainNode).intersection(seen.machines(where: \.isWorking))

@@ -17,7 +17,7 @@ extension PlanningInput {
 
     /// Returns the options for the drain of a machine that is deleted afterwards.
     func drainOptions(removing machine: Retirement, from pool: PoolSpec?) -> DrainOptions {
-        var options = drain.options(removingFrom: pool)
+        var options = consents.options(removingFrom: pool)
         if keepsVolumes(of: machine.entry) { options.deletesVolumes = true }
         if movesVolumes(of: machine) { options.movesVolumes = true }
         return options
@@ -25,7 +25,7 @@ extension PlanningInput {
 
     /// Returns whether the machine's drain copies its volumes elsewhere. That takes a login, and a kubelet that can stop their pods.
     func movesVolumes(of machine: Retirement) -> Bool {
-        drain.movesVolumes == true && desired.spec.cloud.provider.traits.movesVolumes && machine.condition.isWorking
+        consents.movesVolumes == true && desired.spec.cloud.provider.traits.movesVolumes && machine.condition.isWorking
             && !keepsVolumes(of: machine.entry)
     }
 }

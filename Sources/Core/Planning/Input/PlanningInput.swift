@@ -13,7 +13,7 @@ public struct PlanningInput: Sendable {
     public var content: DesiredContent
     /// The current time, which decides which certificates are due.
     public var now: Date
-    public var drain = DrainOverrides()
+    public var consents = Consents()
     /// The zones that just ran out of capacity, by pool.
     public var fullZones: [String: Set<String>] = [:]
     public var helmTurn = HelmTurn.never
@@ -45,7 +45,7 @@ public struct PlanningInput: Sendable {
 
     public init(
         desired: Cluster, state: ClusterState, observation: Observation, hasSecrets: Bool, content: DesiredContent, now: Date,
-        drain: DrainOverrides = DrainOverrides()
+        consents: Consents = Consents()
     ) {
         let sized = desired.sized(by: state)
         self.desired = desired.spec.cloud.provider.traits.createsMachines ? sized : sized.changedInPlace
@@ -65,7 +65,7 @@ public struct PlanningInput: Sendable {
         self.hasSecrets = hasSecrets
         self.content = content
         self.now = now
-        self.drain = drain
+        self.consents = consents
     }
 }
 

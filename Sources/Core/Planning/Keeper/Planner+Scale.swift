@@ -38,7 +38,7 @@ extension Planner {
         let present = input.desired.spec.pools[index].count
         input.unneeded = unneeded
 
-        input.drain.timeout = min(longestDrain, input.desired.spec.pools[index].update.drainTimeout)
+        input.consents.timeout = min(longestDrain, input.desired.spec.pools[index].update.drainTimeout)
         var size: Int = max(present, change.size ?? 0) - unneeded.count
         if change.kind == .grow, !input.desired.spec.cloud.provider.traits.createsMachines {
             // A host that lost its claim file is left to its owner: the pool grows without claiming it again.

@@ -18,7 +18,7 @@ extension Planner {
         for (name, objects) in objectsByAddon.sorted(by: { $0.key < $1.key }) where !handled.contains(name) {
             let kept = objects.filter { object in
                 let consent: Plan.Consent = object.isCustom ? .deleteCustomObjects : .deleteManifestData
-                return !input.drain.allows(consent, for: object.title, in: input.desired.spec)
+                return !input.consents.allows(consent, for: object.title, in: input.desired.spec)
             }
             if kept.count < objects.count {
                 plan = plan.ending(with: .cluster(.deleteKeptObjects), at: Address(.addon, name), reason: Reason("objects", old: "kept"))

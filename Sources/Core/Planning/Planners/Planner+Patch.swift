@@ -211,7 +211,7 @@ private struct Patch {
     }
 
     private func drainOptions(for machine: MachineEntry) -> DrainOptions {
-        input.drain.options(keepingIn: input.desired.spec.pools.first { $0.name == machine.pool })
+        input.consents.options(keepingIn: input.desired.spec.pools.first { $0.name == machine.pool })
     }
 
     /// Adds one machine's steps, and returns the last of them.

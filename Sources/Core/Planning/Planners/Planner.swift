@@ -196,7 +196,7 @@ public enum Planner {
             notes: forecast.notes.isEmpty ? nil : forecast.notes,
             turns: forecast.turns,
             deferrals: deferrals,
-            deletesVolumes: input.drain.deletesVolumes,
+            deletesVolumes: input.consents.deletesVolumes,
             needsRoll: fleet.needsRoll,
             givesHostsBack: input.usesExistingHosts,
             networkSummary: builder.networkSummary)

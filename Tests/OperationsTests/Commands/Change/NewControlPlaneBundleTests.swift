@@ -58,7 +58,7 @@ import Testing
                 let options = RollCluster.Options(selection: .machine(Self.old))
                 _ = try await RollCluster(harness.context)("demo", options: options, yes: true) { _ in }
             case .deleteMachine:
-                _ = try await DeleteMachine(harness.context)("demo", machine: Self.old, yes: true, drain: DrainOverrides()) { _ in }
+                _ = try await DeleteMachine(harness.context)("demo", machine: Self.old, yes: true, consents: Consents()) { _ in }
             }
             try await expectSuccessorWithCurrentBundle(harness)
         }

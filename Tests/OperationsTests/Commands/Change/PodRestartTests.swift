@@ -27,9 +27,9 @@ import Testing
                 return .accepted
             }
         }
-        var drain = DrainOverrides()
-        drain.skipsPodWait = skipsPodWait
-        let restart = PodRestart(api: api, run: TestClock().context, drain: drain, say: { _ in })
+        var consents = Consents()
+        consents.skipsPodWait = skipsPodWait
+        let restart = PodRestart(api: api, run: TestClock().context, consents: consents, say: { _ in })
         for _ in 1...2 {
             let succeeded = (try? await restart(on: "a")) != nil
             #expect(succeeded == skipsPodWait)
@@ -53,7 +53,7 @@ import Testing
         }
         let clock = TestClock()
         let start = clock.now
-        let left = try await PodRestart(api: api, run: clock.context, drain: DrainOverrides(deletesUnmanagedPods: true), say: { _ in })(
+        let left = try await PodRestart(api: api, run: clock.context, consents: Consents(deletesUnmanagedPods: true), say: { _ in })(
             on: "a")
         #expect(left.map(\.name) == ["bare"] && evicted.withLock { $0 } == ["web-1"])
         #expect(clock.now.timeIntervalSince(start) < 10)

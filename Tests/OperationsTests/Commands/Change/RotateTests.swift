@@ -190,7 +190,7 @@ import Testing
             answers.evict = { _ in .blocked(reason: "this is the only member") }
             answers.delete = { object in deleted.withLock { $0.append(object["metadata"]?["uid"]) } }
         }
-        let left = try await PodRestart(api: api, run: TestClock().context, drain: DrainOverrides(), say: { _ in })(on: "a")
+        let left = try await PodRestart(api: api, run: TestClock().context, consents: Consents(), say: { _ in })(on: "a")
         #expect(deleted.withLock { $0 } == ["2"])
         #expect(left.map(\.name) == ["bare"], "no controller would re-create it")
     }

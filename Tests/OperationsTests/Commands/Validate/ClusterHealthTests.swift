@@ -224,10 +224,10 @@ import Testing
 
     // MARK: Rolling updates
 
-    private func roll(_ harness: Harness, workers: Int = 1, drain: DrainOverrides = DrainOverrides()) async throws {
+    private func roll(_ harness: Harness, workers: Int = 1, consents: Consents = Consents()) async throws {
         var spec = Fixtures.cluster(workers: workers)
         spec.spec.pools[0].instanceType = "local.medium"
-        _ = try await RollCluster(harness.context)("demo", spec: spec, options: .init(drain: drain), yes: true) { _ in }
+        _ = try await RollCluster(harness.context)("demo", spec: spec, options: .init(consents: consents), yes: true) { _ in }
     }
 
     private func expectStop(_ harness: Harness, workers: Int = 1, keeping machine: String, because cause: String) async throws {
@@ -245,9 +245,9 @@ import Testing
                 harness.simulator.network(try await harness.uid) { $0.podRefusal = Self.webhookDown }
             }
             try await expectStop(harness, keeping: Harness.worker, because: isSchedulerFrozen ? "kube-scheduler" : "no pod can be created")
-            var forced = DrainOverrides()
+            var forced = Consents()
             forced.isForced = true
-            try await roll(harness, drain: forced)
+            try await roll(harness, consents: forced)
             #expect(try await harness.state().machines[Harness.worker] == nil)
         }
     }

@@ -148,7 +148,7 @@ import Testing
         lost.cloud.machines.removeAll { $0.name == "demo-nodes-a-3" }
         #expect(Planner.refusedVolumes(plan, seen: lost).isEmpty)
         var input = model.input
-        input.drain = DrainOverrides(deletesVolumes: true)
+        input.consents = Consents(deletesVolumes: true)
         plan = try Planner.converge(input, intent: .update)
         #expect(Planner.refusedVolumes(plan, seen: model.observation).isEmpty)
     }

@@ -108,7 +108,7 @@ struct VolumeMover: Sendable {
     /// because deleting the machine may delete the old copy.
     private func awaitApplications() async throws {
         var record = try await MoveRecord(of: wait.node, in: cluster)
-        for claim in record.contents.awaited.sorted() where driver.overrides.skipsPodWait != true { try await awaitPod(using: claim) }
+        for claim in record.contents.awaited.sorted() where driver.consents.skipsPodWait != true { try await awaitPod(using: claim) }
         record.contents.awaited = []
         try await record.save()
     }

@@ -13,7 +13,7 @@ public struct DeletePool: Sendable {
     /// it is still listed, and an update brings it back to its size.
     /// - Throws: `.notFound` for an unknown cluster or pool; any error from validation, planning or the run.
     public func callAsFunction(
-        _ name: String, pool: String, yes: Bool, drain: DrainOverrides, preview: @Sendable (Plan) -> Void
+        _ name: String, pool: String, yes: Bool, consents: Consents, preview: @Sendable (Plan) -> Void
     ) async throws -> OperationResult {
         _ = try await context.recoveredState(of: name)
         return try await context.locked(name, CommandKind.deletePool(pool).name) { session in
@@ -23,7 +23,7 @@ public struct DeletePool: Sendable {
             let run = PlanRun(
                 command: .deletePool(pool),
                 planner: { stage in try await stage.plan { try Planner.remove($0, pool: pool) } },
-                desired: { try Self.spec($0.desired, without: pool) }, drain: drain)
+                desired: { try Self.spec($0.desired, without: pool) }, consents: consents)
             let result = try await context.execute(run, in: session, yes: yes, preview: preview).finalResult
             guard yes else { return result }
             // The stored spec comes last, so that a rerun after a kill still finds the pool.

@@ -20,7 +20,7 @@ public struct PatchCluster: Sendable {
     /// - Throws: `.notFound`; `.refused` for local machines or an unhealthy control plane, and after the run if it skipped such machines;
     ///   any error from planning or the run.
     public func callAsFunction(
-        _ name: String, pool: String? = nil, machine: String? = nil, drain: DrainOverrides = DrainOverrides(), yes: Bool,
+        _ name: String, pool: String? = nil, machine: String? = nil, consents: Consents = Consents(), yes: Bool,
         preview: @Sendable (Plan) -> Void
     ) async throws -> (result: OperationResult, skipsMachines: Bool) {
         var refusal: SlipwayError?
@@ -48,7 +48,7 @@ public struct PatchCluster: Sendable {
             planned.plan.warnings += await Self.newerImages(for: selected, state: state, cloud: open.cloud)
             return planned
         }
-        let run = PlanRun(command: .patch, planner: planner, drain: drain)
+        let run = PlanRun(command: .patch, planner: planner, consents: consents)
         let results: [OperationResult]
         if yes {
             results = try await context.execute(run, on: name, yes: true, preview: preview)

@@ -5,7 +5,7 @@ import Planning
 struct PodRestart {
     let api: any ClusterAccess
     let run: RunContext
-    let drain: DrainOverrides
+    let consents: Consents
     let say: @Sendable (Advice) -> Void
 
     /// How long a budget may block an eviction.
@@ -15,7 +15,7 @@ struct PodRestart {
 
     /// - Returns: the pods that were skipped because they or their data would be lost. A machine that stays never costs the user a pod.
     func callAsFunction(on machine: String) async throws -> [PodObservation] {
-        let options = DrainOptions(deletesEmptyDirData: drain.deletesEmptyDirData)
+        let options = DrainOptions(deletesEmptyDirData: consents.deletesEmptyDirData)
         var left: [PodObservation] = []
         for pod in try await api.pods(onNode: machine).sorted(by: { $0.title < $1.title }) where !pod.isFinished && !pod.isEnding {
             switch DrainVerdict(pod, options: options) {
@@ -54,7 +54,7 @@ struct PodRestart {
 
     /// - Throws: `.refused`, unless the user accepts downtime.
     private func report(_ problem: String, about pod: PodObservation) throws {
-        guard drain.skipsPodWait != true, pod.traits?.allowsDowntime != true else { return say("warning: \(problem); continuing") }
+        guard consents.skipsPodWait != true, pod.traits?.allowsDowntime != true else { return say("warning: \(problem); continuing") }
         throw SlipwayError(
             .refused, doing: "restarting the pods of \(pod.node ?? "the machine")", cause: problem,
             hint: "fix its pods, then run the same command again; \(consent: .skipPodWait) continues without protecting applications")

@@ -17,7 +17,7 @@ public struct ReconcileCluster: Sendable {
     ) async throws -> [OperationResult] {
         let run = PlanRun(
             command: .reconcile, planner: { try await $0.plan(Planner.reconcile) },
-            desired: { try spec?.merged(with: $0.desired) ?? $0.desired }, drain: options.drain,
+            desired: { try spec?.merged(with: $0.desired) ?? $0.desired }, consents: options.consents,
             acceptedRisks: options.acceptedRisks.union(opensToWorld ? [.openToWorld] : []))
         return try await context.execute(run, on: name, spec: spec, yes: yes, preview: preview)
     }

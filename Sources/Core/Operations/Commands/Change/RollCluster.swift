@@ -10,17 +10,17 @@ public struct RollCluster: Sendable {
     /// The user's options for a rolling update.
     public struct Options: Sendable {
         public var selection: RollSelection
-        public var drain: DrainOverrides
+        public var consents: Consents
         /// Whether to delete a new machine that never served if the roll fails.
         public var removesOnFailure: Bool
         /// Whether a new release may be installed while clients use APIs that it has removed.
         public var breaksClients = false
 
         public init(
-            selection: RollSelection = .differing, drain: DrainOverrides = DrainOverrides(), removesOnFailure: Bool = false
+            selection: RollSelection = .differing, consents: Consents = Consents(), removesOnFailure: Bool = false
         ) {
             self.selection = selection
-            self.drain = drain
+            self.consents = consents
             self.removesOnFailure = removesOnFailure
         }
 
@@ -52,7 +52,7 @@ public struct RollCluster: Sendable {
         }
         let run = PlanRun(
             command: .roll(options.selection), planner: planner, desired: { try (spec ?? $0.desired).merged(with: $0.desired) },
-            drain: options.drain,
+            consents: options.consents,
             acceptedRisks: options.acceptedRisks.union(opensToWorld ? [.openToWorld] : []))
         return try await context.execute(run, on: name, spec: spec, yes: yes, preview: preview).finalResult
     }

@@ -17,7 +17,7 @@ public struct RotateCluster: Sendable {
     /// - Throws: `.usage` if there is nothing to rotate; `.refused` during a different rotation, or if the release doesn't support this
     ///   one; any error from planning or the run.
     public func callAsFunction(
-        _ name: String, _ kinds: Set<KeyRotation.Kind>, drain: DrainOverrides = DrainOverrides(), yes: Bool,
+        _ name: String, _ kinds: Set<KeyRotation.Kind>, consents: Consents = Consents(), yes: Bool,
         preview: @Sendable (Plan) -> Void
     ) async throws -> [OperationResult] {
         _ = try await context.recoveredState(of: name)
@@ -25,7 +25,7 @@ public struct RotateCluster: Sendable {
             var secrets = try await begin(kinds, in: session, yes: yes)
             guard yes else {
                 let isRolling = try await session.known().rolling != nil && secrets.rotation?.restartsPods == true
-                let run = isRolling ? roll(with: secrets, drain: drain) : delivery(of: secrets, drain: drain)
+                let run = isRolling ? roll(with: secrets, consents: consents) : delivery(of: secrets, consents: consents)
                 let results = try await execute(run, in: session, yes: false, preview: preview)
                 if results.isEmpty { context.say("the machines have the keys of this stage; --yes continues the rotation") }
                 return results
@@ -34,7 +34,7 @@ public struct RotateCluster: Sendable {
             while secrets.rotation != nil {
                 do {
                     try await refuseSilentWorkers(in: session)
-                    results += try await execute(secrets, in: session, drain: drain, preview: preview)
+                    results += try await execute(secrets, in: session, consents: consents, preview: preview)
                 } catch let error as SlipwayError where error.code == .refused {
                     // A resumed rotation may have restarted pods before it has any result.
                     guard !results.isEmpty || secrets.rotation?.restartsPods == true else { throw error }
@@ -139,7 +139,7 @@ public struct RotateCluster: Sendable {
     // MARK: A stage
 
     private func execute(
-        _ secrets: ClusterSecrets, in session: any StateSession, drain: DrainOverrides, preview: @Sendable (Plan) -> Void
+        _ secrets: ClusterSecrets, in session: any StateSession, consents: Consents, preview: @Sendable (Plan) -> Void
     ) async throws -> [OperationResult] {
         guard let rotation = secrets.rotation else { return [] }
         let restartsPods = rotation.restartsPods
@@ -147,7 +147,7 @@ public struct RotateCluster: Sendable {
         // An interrupted roll resumes where it stopped. The work before it is already done.
         let isRolling = try await session.known().rolling != nil
         if !restartsPods || !isRolling {
-            results += try await execute(delivery(of: secrets, drain: drain), in: session, yes: true, preview: preview)
+            results += try await execute(delivery(of: secrets, consents: consents), in: session, yes: true, preview: preview)
             let state = try await session.known()
             // Also in the second stage, where authorities that weren't valid yet may just have been replaced.
             if [.introduced, .keysUsed].contains(rotation.stage), rotation.kinds.contains(.authorities) {
@@ -159,11 +159,11 @@ public struct RotateCluster: Sendable {
         }
         if rotation.stage == .ended, rotation.kinds.contains(.authorities) { try await forgetPublished(secrets, in: session) }
         guard restartsPods else { return results }
-        var roll = roll(with: secrets, drain: drain)
+        var roll = roll(with: secrets, consents: consents)
         roll.prepare = { open, stage in
             guard !isRolling else { return try await save(secrets, before: stage, by: open) }
             // A pod keeps the CAs it read at startup for its lifetime, and its token for an hour.
-            try await restartPods(leftBy: stage.planned.plan, drain, by: open)
+            try await restartPods(leftBy: stage.planned.plan, consents, by: open)
         }
         results += try await context.execute(roll, in: session, yes: true, preview: preview)
         // The interrupted roll may have been a rolling-update --all, which rewrites no Secrets.
@@ -180,13 +180,13 @@ public struct RotateCluster: Sendable {
     }
 
     /// Restarts the pods on machines that the roll doesn't replace, such as a single control plane machine.
-    private func restartPods(leftBy roll: Plan, _ drain: DrainOverrides, by open: ClusterSession) async throws {
+    private func restartPods(leftBy roll: Plan, _ consents: Consents, by open: ClusterSession) async throws {
         let state = try await open.session.known()
         let going = roll.targets(of: .deleteMachine)
         let staying = state.machines.values.filter { $0.isNode && $0.providerID != nil && !going.contains($0.name) }.map(\.name).sorted()
         for machine in staying {
             context.say("\(machine) stays: restarting its pods one at a time")
-            let restart = PodRestart(api: try await open.clusterAccess(state), run: context.run, drain: drain, say: context.say)
+            let restart = PodRestart(api: try await open.clusterAccess(state), run: context.run, consents: consents, say: context.say)
             let left = try await restart(on: machine)
             guard !left.isEmpty else { continue }
             context.say(
@@ -203,18 +203,18 @@ public struct RotateCluster: Sendable {
         return results.filter(\.plan.hasWork)
     }
 
-    private func roll(with secrets: ClusterSecrets, drain: DrainOverrides) -> PlanRun {
+    private func roll(with secrets: ClusterSecrets, consents: Consents) -> PlanRun {
         let planner: PlanRun.PlanMaker = { stage in
             await stage.open.secretsCache.assume(secrets)
             return try await stage.plan { try Planner.roll($0, .all) }
         }
-        var run = PlanRun(command: .rotateMachines, planner: planner, drain: drain)
+        var run = PlanRun(command: .rotateMachines, planner: planner, consents: consents)
         run.unplanned = [Self.laterStages]
         return run
     }
 
     /// Installs this stage's secrets on all machines, one control plane node at a time.
-    private func delivery(of secrets: ClusterSecrets, drain: DrainOverrides) -> PlanRun {
+    private func delivery(of secrets: ClusterSecrets, consents: Consents) -> PlanRun {
         let planner: PlanRun.PlanMaker = { stage in
             await stage.open.secretsCache.assume(secrets)
             var planned = try await stage.plan(intent: .update)
@@ -222,12 +222,12 @@ public struct RotateCluster: Sendable {
             if let note = secrets.rotation?.note { planned.plan.notes = ["\(note)"] + (planned.plan.notes ?? []) }
             return planned
         }
-        var run = PlanRun(command: .rotateKeys, planner: planner, drain: drain)
+        var run = PlanRun(command: .rotateKeys, planner: planner, consents: consents)
         run.prepare = { open, stage in try await save(secrets, before: stage, by: open) }
         if let rotation = secrets.rotation, rotation.stage != .ended {
             run.unplanned = [Self.laterStages]
             if rotation.replacesMachines {
-                run.laterRun = Stages.Stage(planner: roll(with: secrets, drain: drain).planner, command: .rotateMachines)
+                run.laterRun = Stages.Stage(planner: roll(with: secrets, consents: consents).planner, command: .rotateMachines)
             }
         }
         if secrets.hasRetiredExpiredCAs(now: context.run.now()) {

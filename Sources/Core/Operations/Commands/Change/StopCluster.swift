@@ -13,7 +13,7 @@ public struct StopCluster: Sendable {
             let state = try await stage.state()
             let seen = try await stage.observe()
             let plan = try Planner.stop(state, observation: seen)
-            return Planned(plan: plan, desired: stage.desired, state: state, seen: seen, facts: seen, drain: stage.drain)
+            return Planned(plan: plan, desired: stage.desired, state: state, seen: seen, facts: seen, consents: stage.consents)
         }
         run.prepare = { open, stage in
             guard !stage.planned.plan.isEmpty else { return }

@@ -13,7 +13,7 @@ public struct UpdateCluster: Sendable {
     /// - Parameter opensToWorld: whether `spec` may open the cluster to the whole internet.
     /// - Throws: `.notFound`; any error from planning or the run.
     public func callAsFunction(
-        _ name: String, spec: Cluster? = nil, opensToWorld: Bool = false, yes: Bool, drain: DrainOverrides = DrainOverrides(),
+        _ name: String, spec: Cluster? = nil, opensToWorld: Bool = false, yes: Bool, consents: Consents = Consents(),
         preview: @Sendable (Plan) -> Void
     ) async throws -> OperationResult {
         let planner: PlanRun.PlanMaker = { stage in
@@ -28,7 +28,7 @@ public struct UpdateCluster: Sendable {
             return planned
         }
         let run = PlanRun(
-            command: .update, planner: planner, desired: { try (spec ?? $0.desired).merged(with: $0.desired) }, drain: drain,
+            command: .update, planner: planner, desired: { try (spec ?? $0.desired).merged(with: $0.desired) }, consents: consents,
             acceptedRisks: opensToWorld ? [.openToWorld] : [])
         return try await context.execute(run, on: name, spec: spec, yes: yes, preview: preview).finalResult
     }

@@ -13,16 +13,16 @@ public struct UpgradeCluster: Sendable {
         public var version: KubernetesVersion?
         /// The asset source for the new binaries, if it differs from the spec's.
         public var assets: String?
-        public var drain: DrainOverrides
+        public var consents: Consents
         /// Whether to upgrade even if clients use APIs that the release has removed.
         public var breaksClients: Bool
 
         public init(
-            version: KubernetesVersion? = nil, assets: String? = nil, drain: DrainOverrides = DrainOverrides(), breaksClients: Bool = false
+            version: KubernetesVersion? = nil, assets: String? = nil, consents: Consents = Consents(), breaksClients: Bool = false
         ) {
             self.version = version
             self.assets = assets
-            self.drain = drain
+            self.consents = consents
             self.breaksClients = breaksClients
         }
     }
@@ -62,7 +62,7 @@ public struct UpgradeCluster: Sendable {
                     desired.spec.kubernetesVersion = version
                     if let assets = options.assets { desired.spec.assets.source = assets }
                     return desired
-                }, drain: options.drain, acceptedRisks: options.breaksClients ? [.breakClients] : [])
+                }, consents: options.consents, acceptedRisks: options.breaksClients ? [.breakClients] : [])
             run.unplanned = versions.dropFirst(index + 1).map { "the upgrade to \($0) rolls every machine again, including the new ones" }
             do {
                 results += try await context.execute(run, on: name, yes: yes, preview: preview)

@@ -4,7 +4,7 @@ extension ForecastInput {
     /// Combines the consecutive plans of one command. Returns nil if there are none.
     /// - Parameter returning: machines that are down, and that are started or replaced before the last plan. Their pods count as ready.
     public init?(
-        stages plans: [Plan], returning: Set<String>, seen: Observation, state: ClusterState, spec: ClusterSpec, drain: DrainOverrides
+        stages plans: [Plan], returning: Set<String>, seen: Observation, state: ClusterState, spec: ClusterSpec, consents: Consents
     ) {
         guard var whole = plans.last else { return nil }
         let deleted = whole.targets(of: .deleteMachine)
@@ -15,7 +15,7 @@ extension ForecastInput {
             return !drainsDownMachine
         }
         whole.steps = earlier + whole.steps
-        self.init(whole, seen: seen.reviving(returning, of: state), state: state, spec: spec, drain: drain)
+        self.init(whole, seen: seen.reviving(returning, of: state), state: state, spec: spec, consents: consents)
         self.returning = returning
     }
 }

@@ -6,7 +6,7 @@ public struct ForecastInput: Sendable {
     var seen: Observation
     let state: ClusterState
     let spec: ClusterSpec
-    let drain: DrainOverrides
+    let consents: Consents
     /// The caller adds the hardware of `unknownTypes`.
     public var hardware: [String: Hardware] = [:]
     /// The rules of the applications whose controllers were read. For the others, the current pod count is the desired one.
@@ -23,12 +23,12 @@ public struct ForecastInput: Sendable {
     var returning: Set<String> = []
 
     /// - Parameter spec: the spec that the plan leads to.
-    public init(_ plan: Plan, seen: Observation, state: ClusterState, spec: ClusterSpec, drain: DrainOverrides) {
+    public init(_ plan: Plan, seen: Observation, state: ClusterState, spec: ClusterSpec, consents: Consents) {
         self.plan = plan
         self.seen = seen
         self.state = state
         self.spec = spec
-        self.drain = drain
+        self.consents = consents
     }
 
     /// The instance types that the plan moves pods to, and that no node of the pool has yet.

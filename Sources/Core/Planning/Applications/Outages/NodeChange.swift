@@ -48,13 +48,13 @@ extension Plan {
 
 extension Planner {
     /// Returns the pods that the plan's new taints would end, and that would be lost without the user's permission.
-    public static func refusedPods(taintedBy plan: Plan, seen: Observation, drain: DrainOverrides) -> [Drain.Refused] {
+    public static func refusedPods(taintedBy plan: Plan, seen: Observation, consents: Consents) -> [Drain.Refused] {
         let changes = plan.nodeChanges(of: seen.cluster.nodes)
         let drained = plan.targets(of: .drainNode)
         return (seen.cluster.workload?.pods ?? []).compactMap { pod in
             guard let node = pod.node, !drained.contains(node) else { return nil }
             guard changes[node]?.evictingTaint(of: pod) != nil else { return nil }
-            guard case .refuse(let why, let flag) = DrainVerdict(pod, options: drain.options(nil)) else { return nil }
+            guard case .refuse(let why, let flag) = DrainVerdict(pod, options: consents.options(nil)) else { return nil }
             return Drain.Refused(pod: pod, why: why, flag: flag)
         }
     }

@@ -31,7 +31,7 @@ public struct OutageForecast {
     private let plan: Plan
     private let state: ClusterState
     private let spec: ClusterSpec
-    private let drain: DrainOverrides
+    private let consents: Consents
     private let nodes: [String: NodeObservation]
     /// The pods on nodes that work.
     private let pods: [PodObservation]
@@ -95,7 +95,7 @@ public struct OutageForecast {
         outages += shortages.filter { outage in
             guard outage.cause == .blocked else { return true }
             // The guard holds back no pod of an application whose outage it has announced, but a budget does.
-            let isGuarded = !pausing.contains(outage.application) && input.drain.skipsPodWait != true
+            let isGuarded = !pausing.contains(outage.application) && input.consents.skipsPodWait != true
             return isGuarded || needs[outage.application]?.allowedDisruptions != nil
         }
 
@@ -110,11 +110,11 @@ public struct OutageForecast {
         let plan = input.plan
         let seen = input.seen
         let state = input.state
-        let drain = input.drain
+        let consents = input.consents
         self.plan = plan
         self.state = state
         self.spec = input.spec
-        self.drain = drain
+        self.consents = consents
         self.exempt = input.exempt
         pinned = input.pinned
         singlePods = SinglePodForecast(input)
@@ -151,7 +151,8 @@ public struct OutageForecast {
     private func isDrained(_ pod: PodObservation) -> Bool { drains[pod.node ?? ""] != nil }
 
     private func candidate(_ application: Application, ready: [PodObservation]) -> Candidate {
-        let isWaived = drain.skipsPodWait == true || exempt.contains(application) || ready.allSatisfy { $0.traits?.allowsDowntime == true }
+        let isWaived =
+            consents.skipsPodWait == true || exempt.contains(application) || ready.allSatisfy { $0.traits?.allowsDowntime == true }
         let tainted = ready.filter { evictingTaint(of: $0) != nil }
         let intolerance = tainted.first.flatMap(evictingTaint).map { "the pods don't tolerate the taint \($0)" }
         return Candidate(application: application, ready: ready, isWaived: isWaived, tainted: tainted, intolerance: intolerance)
@@ -244,7 +245,7 @@ public struct OutageForecast {
         guard isDrainedLast else { return nil }
 
         let reason = isAvoidable ? "the other nodes are cordoned or not ready" : "no other node can take the pods"
-        let needsConsent = isAvoidable && candidate.ready.count > 1 && drain.isForced != true
+        let needsConsent = isAvoidable && candidate.ready.count > 1 && consents.isForced != true
         var outage = candidate.outage(
             .noOtherNode, evicted, "down while \(node) is out of service, because \(reason)", needsConsent: needsConsent)
         outage.nodes = [node]
@@ -253,7 +254,7 @@ public struct OutageForecast {
 
     /// Returns the outage of an application whose pods the guard would hold back.
     private func blockedOutage(of candidate: Candidate, evicted: [PodObservation]) -> Outage? {
-        guard !candidate.isWaived, drain.isForced != true else { return nil }
+        guard !candidate.isWaived, consents.isForced != true else { return nil }
         let application = candidate.application
 
         if !degraded.contains(application), let blocker = blocker(of: application, ready: candidate.ready, evicted: evicted) {
@@ -309,7 +310,7 @@ public struct OutageForecast {
             }
         }
         return rejected.map { owner, rejection in
-            Outage(owner, .limit, pods: rejection.pods, rejection.explanation, needsConsent: drain.skipsPodWait != true)
+            Outage(owner, .limit, pods: rejection.pods, rejection.explanation, needsConsent: consents.skipsPodWait != true)
         }
     }
 }
@@ -329,7 +330,7 @@ extension ForecastInput {
         (seen.cluster.workload?.pods ?? []).filter { pod in
             guard let node = pod.node, workingNodes[node] == nil, !pod.isFinished else { return false }
             // A forced drain stops waiting for a pod whose node stays.
-            guard drain.isForced != true || unlisted.contains(node) else { return false }
+            guard consents.isForced != true || unlisted.contains(node) else { return false }
             // Only a StatefulSet has yet to replace a pod that is terminating.
             return !pod.isEnding || pod.controller?.kind == "StatefulSet"
         }
@@ -354,7 +355,7 @@ extension ForecastInput {
         return evictedPods.compactMap { application, pod in
             guard case .noReplacement(let reason) = quotaLimits[application] else { return nil }
             let explanation = "an evicted pod wouldn't be created again: \(TerminalText.clean(reason))"
-            var outage = Outage(application, .noRoom, pods: [pod], explanation, needsConsent: drain.skipsPodWait != true)
+            var outage = Outage(application, .noRoom, pods: [pod], explanation, needsConsent: consents.skipsPodWait != true)
             outage.remedy = "change the quota, or the pods' requests"
             return outage
         }
@@ -377,31 +378,5 @@ extension Plan {
             guard !created.contains(step.machineName) else { return false }
             return step.terminatesPods || [.drainNode, .installContent, .admitNode].contains(step.action.name)
         }
-    }
-}
-
-extension DrainOverrides {
-    /// The losses that these options allow.
-    public var consents: [Plan.Consent] {
-        Plan.Consent.allCases.filter { consent in
-            switch consent {
-            case .forceDrain: isForced == true
-            case .skipPodWait: skipsPodWait == true
-            case .deleteEmptyDirData: deletesEmptyDirData
-            case .deleteUnmanagedPods: deletesUnmanagedPods
-            case .moveVolumes: movesVolumes == true
-            case .deleteVolumes: deletesVolumes == true
-            case .deleteCustomObjects: deletesCustomObjects == true
-            case .deleteManifestData: deletesManifestData == true
-            case .overwriteManifestData: overwritesManifestData == true
-            }
-        }
-    }
-
-    /// Returns whether these options or the spec allow the loss of an object's data.
-    public func allows(_ consent: Plan.Consent, for title: String, in spec: ClusterSpec) -> Bool {
-        // Deleting a CRD deletes its objects anyway.
-        let isImplied = consent == .deleteCustomObjects && deletesManifestData == true
-        return consents.contains(consent) || isImplied || spec.allowDataLoss?.contains(title) == true
     }
 }

@@ -22,7 +22,7 @@ struct RollForecast {
 
             let affected = changeSet.leaving + changeSet.swaps.map(\.old) + changeSet.changes.map(\.machine)
             for machine in affected where machine.method == .drain {
-                describePods(machine.entry.name, options: input.drain.options(spec), input: input)
+                describePods(machine.entry.name, options: input.consents.options(spec), input: input)
             }
         }
         describeVolumes(fleet, input: input)
@@ -124,7 +124,7 @@ struct RollForecast {
             describeChangesInPlace(changeSet, budget: budget)
             if let spec, !changeSet.swaps.isEmpty {
                 describeReplacements(changeSet, budget: budget)
-                describeDuration(changeSet, budget: budget, drainTimeout: input.drain.options(spec).timeout)
+                describeDuration(changeSet, budget: budget, drainTimeout: input.consents.options(spec).timeout)
             }
         }
         if !changeSet.waiting.isEmpty {
@@ -316,7 +316,7 @@ struct RollForecast {
 
         let affected = changeSet.leaving + changeSet.swaps.map(\.old) + changeSet.changes.map(\.machine)
         for machine in affected where machine.method == .drain {
-            describePods(machine.entry.name, options: input.drain.options(nil), input: input)
+            describePods(machine.entry.name, options: input.consents.options(nil), input: input)
         }
     }
 

@@ -25,7 +25,7 @@ struct RoomForecast {
     var outages: [Outage] {
         let broken = input.seen.machines(of: input.state, where: \.isBroken)
         let isRepair = layout.turns.allSatisfy { broken.contains(layout.nodes[$0.drained].place) }
-        let needsConsent = !isRepair && input.drain.skipsPodWait != true
+        let needsConsent = !isRepair && input.consents.skipsPodWait != true
         let drainedPools = Set(layout.turns.compactMap { layout.nodes[$0.drained].machine?.pool })
 
         // Each remedy takes several rehearsals, so it is worked out once for each pool.

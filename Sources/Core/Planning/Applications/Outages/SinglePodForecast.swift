@@ -51,10 +51,10 @@ struct SinglePodForecast {
     }
 
     private func reasonToOnlyEvict(_ pod: PodObservation) -> RolloutPolicy.Obstacle? {
-        if input.drain.skipsPodWait == true || input.isExempt(pod) {
+        if input.consents.skipsPodWait == true || input.isExempt(pod) {
             return .waived
         }
-        if input.drain.onlyEvicts == true {
+        if input.consents.onlyEvicts == true {
             return .earlierPlan
         }
         return workingNodes.contains(pod.node ?? "") ? nil : .repair

@@ -71,7 +71,7 @@ struct AddonStage {
 
     private func installedDigest(of addon: DesiredAddon) -> String? { fleet.input.observation.cluster.addons?[addon.name] }
 
-    private func isReset(_ addon: DesiredAddon) -> Bool { fleet.input.drain.resetsAddons?.contains(addon.name) == true }
+    private func isReset(_ addon: DesiredAddon) -> Bool { fleet.input.consents.resetsAddons?.contains(addon.name) == true }
 
     private func waitsForNetwork(_ addon: DesiredAddon) -> Bool { !fleet.spec.network.connectsPods && fleet.spec.lists(addon: addon.name) }
 

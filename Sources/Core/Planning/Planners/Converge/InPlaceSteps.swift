@@ -49,7 +49,7 @@ struct InPlaceSteps {
     private func drain(_ change: InPlaceChange, pool: PoolSpec?, after: [String], takes: [Token], guards: [Guard]) -> String {
         let node = Address(.node, change.design.name)
         let reason = change.machine.reason
-        let options = fleet.input.drain.options(keepingIn: pool)
+        let options = fleet.input.consents.options(keepingIn: pool)
         let cordoned = builder.add(node, .cluster(.cordonNode), after: after, takes: takes, guards: guards, reason: reason)
         return builder.add(node, .cluster(.drainNode(options: options)), after: [cordoned], reason: reason)
     }

@@ -14,14 +14,14 @@ import Testing
         return CreatedCluster(cluster)
     }()
 
-    private func resetting(_ name: String = "dns") -> DrainOverrides {
-        var overrides = DrainOverrides()
+    private func resetting(_ name: String = "dns") -> Consents {
+        var overrides = Consents()
         overrides.resetsAddons = [name]
         return overrides
     }
 
     private func reset(_ harness: Harness, _ name: String = "dns", yes: Bool = true) async throws -> Plan {
-        try await UpdateCluster(harness.context)("demo", yes: yes, drain: resetting(name)) { _ in }.plan
+        try await UpdateCluster(harness.context)("demo", yes: yes, consents: resetting(name)) { _ in }.plan
     }
 
     private func warnings(_ harness: Harness) async throws -> [ValidationReport.Warning] {
@@ -129,10 +129,10 @@ import Testing
         try await Self.created.copy { harness in
             let apply = ApplyPlan(harness.context)
             try await emptyRole(harness)
-            let stale = try await apply.plan("demo", drain: resetting())
+            let stale = try await apply.plan("demo", consents: resetting())
             try await changeSelector(harness)
             try await expectError(.refused) { _ = try await apply(stale, yes: true) { _ in } }
-            let saved = try await apply.plan("demo", drain: resetting()).encoded()
+            let saved = try await apply.plan("demo", consents: resetting()).encoded()
             _ = try await apply(try PlanFile.decode(saved, from: "plan"), yes: true) { _ in }
             #expect(try await warnings(harness).isEmpty)
         }

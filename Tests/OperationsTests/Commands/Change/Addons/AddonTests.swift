@@ -177,8 +177,8 @@ import Testing
             ]
             try await harness.update(cluster)
             cluster.spec.manifests = nil
-            let drain = DrainOverrides(deletesCustomObjects: true)
-            let all = try await UpdateCluster(harness.context)("demo", spec: cluster, yes: true, drain: drain) { _ in }.plan
+            let consents = Consents(deletesCustomObjects: true)
+            let all = try await UpdateCluster(harness.context)("demo", spec: cluster, yes: true, consents: consents) { _ in }.plan
             let last = try #require(all.steps.first { $0.action.name == .removeAddon })
             let deletes = ["Cart shop/first", "StatefulSet shop/db"].map { DeletedObject($0, holdsData: true) }
             #expect(last.isIrreversible && last.deletes?.sorted { $0.title < $1.title } == deletes)

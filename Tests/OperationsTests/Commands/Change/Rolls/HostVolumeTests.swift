@@ -69,8 +69,9 @@ import Testing
     }
 
     private func remove12(_ harness: Harness) async throws {
-        let drain = DrainOverrides(deletesVolumes: true)
-        _ = try await UpdateCluster(harness.context)("demo", spec: Self.cluster(["nodes": [Self.host(11)]]), yes: true, drain: drain) { _ in
+        let consents = Consents(deletesVolumes: true)
+        _ = try await UpdateCluster(harness.context)("demo", spec: Self.cluster(["nodes": [Self.host(11)]]), yes: true, consents: consents)
+        { _ in
         }
     }
 

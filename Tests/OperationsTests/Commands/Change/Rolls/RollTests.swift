@@ -124,7 +124,7 @@ import Testing
         try await withCluster { harness in
             harness.simulator.network(try await harness.uid) { $0.budgets[0].minAvailable = 6 }
             do {
-                try await roll(harness, RollTests.spec(type: "local.medium"), .init(drain: DrainOverrides(timeout: Seconds(30))))
+                try await roll(harness, RollTests.spec(type: "local.medium"), .init(consents: Consents(timeout: Seconds(30))))
                 Issue.record("the roll went through")
             } catch let failure as RunFailure {
                 let error = try #require(failure.report.errors.first)
@@ -174,7 +174,7 @@ import Testing
     /// A rerun must not mistake the healthy replacement for the surplus machine.
     @Test func selectedMachineIsReplacedOnceDespiteBlockedDrains() async throws {
         try await withCluster { harness in
-            let options = RollCluster.Options(selection: .machine("demo-nodes-a-1"), drain: DrainOverrides(timeout: Seconds(30)))
+            let options = RollCluster.Options(selection: .machine("demo-nodes-a-1"), consents: Consents(timeout: Seconds(30)))
             harness.simulator.network(try await harness.uid) { $0.budgets[0].minAvailable = 6 }
             for _ in 1...3 {
                 await #expect(throws: RunFailure.self) { try await roll(harness, nil, options) }
@@ -192,7 +192,7 @@ import Testing
     /// Replacements from the earlier attempts are not replaced again.
     @Test func rollOfAllResumesWithOriginalMachines() async throws {
         try await withCluster { harness in
-            let options = RollCluster.Options(selection: .all, drain: DrainOverrides(timeout: Seconds(30)))
+            let options = RollCluster.Options(selection: .all, consents: Consents(timeout: Seconds(30)))
             harness.simulator.network(try await harness.uid) { $0.budgets[0].minAvailable = 6 }
             for _ in 1...2 { await #expect(throws: RunFailure.self) { try await roll(harness, nil, options) } }
             let made = harness.simulator.with { $0.made.count }
@@ -235,7 +235,7 @@ import Testing
                 network.nodes[index].unschedulable = true
             }
             await #expect(throws: RunFailure.self) {
-                try await roll(harness, RollTests.spec(type: "local.medium"), .init(drain: DrainOverrides(timeout: Seconds(10))))
+                try await roll(harness, RollTests.spec(type: "local.medium"), .init(consents: Consents(timeout: Seconds(10))))
             }
             #expect(try await network(harness).nodes.filter(\.unschedulable).map(\.name) == ["demo-other-a-1"])
         }
@@ -291,7 +291,7 @@ import Testing
             await #expect(throws: RunFailure.self) { try await roll(harness) }
             #expect(try await harness.state().machines["demo-nodes-a-2"] != nil)
             harness.simulator.fail(nil)
-            try await roll(harness, RollTests.spec(type: "local.medium"), .init(drain: DrainOverrides(deletesVolumes: true)))
+            try await roll(harness, RollTests.spec(type: "local.medium"), .init(consents: Consents(deletesVolumes: true)))
             #expect(try await harness.state().machines["demo-nodes-a-2"] == nil)
         }
     }
@@ -304,7 +304,7 @@ import Testing
             #expect(error.cause.contains("default/cache-") && error.hint?.contains("--delete-emptydir-data") == true)
             #expect(harness.simulator.changes.all.isEmpty)
             #expect(try await harness.state().desired == RollTests.spec())
-            try await roll(harness, RollTests.spec(type: "local.medium"), .init(drain: DrainOverrides(deletesEmptyDirData: true)))
+            try await roll(harness, RollTests.spec(type: "local.medium"), .init(consents: Consents(deletesEmptyDirData: true)))
             #expect(try await network(harness).pods.count == 9)
         }
     }

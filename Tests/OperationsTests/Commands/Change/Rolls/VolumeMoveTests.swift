@@ -45,9 +45,9 @@ import Testing
 
     @discardableResult
     private func move(to spec: Cluster = replaced, yes: Bool = true, _ harness: Harness) async throws -> OperationResult {
-        var drain = DrainOverrides()
-        drain.movesVolumes = true
-        return try await UpdateCluster(harness.context)("demo", spec: spec, yes: yes, drain: drain) { _ in }
+        var consents = Consents()
+        consents.movesVolumes = true
+        return try await UpdateCluster(harness.context)("demo", spec: spec, yes: yes, consents: consents) { _ in }
     }
 
     private func network(_ harness: Harness) throws -> Simulator.Network {
@@ -198,7 +198,7 @@ import Testing
                 $0.volumeFolders?[Self.other] = ["/data/log": Simulator.VolumeFolder(isOutdated: true)]
             }
             let spec = Self.cluster([12])
-            _ = try await UpdateCluster(harness.context)("demo", spec: spec, yes: true, drain: DrainOverrides(deletesVolumes: true)) { _ in
+            _ = try await UpdateCluster(harness.context)("demo", spec: spec, yes: true, consents: Consents(deletesVolumes: true)) { _ in
             }
             harness.simulator.network(try await harness.uid) { network in
                 let label: JSONValue = ["metadata": ["labels": [HostVolume.destinationLabel: "192.0.2.12"]]]
