@@ -68,7 +68,9 @@ enum LossBench {
             cluster.observation.cluster.nodes[index].podLimit = 110
         }
         let zones = Dictionary(grouping: cluster.observation.cluster.nodes) { $0.labels[zoneLabel] ?? "" }.mapValues { $0.map(\.name) }
-        let machines = cluster.state.machines.values.filter { $0.design.role == .worker }.map(\.design).sorted { $0.ordinal < $1.ordinal }
+        let machines = cluster.state.machines.values.filter { $0.definition.role == .worker }.map(\.definition).sorted {
+            $0.ordinal < $1.ordinal
+        }
         var workload = ClusterObservation.Workload(pods: [], budgets: [])
         var volumes: [BoundVolume] = []
         for number in 0..<workers * podsPerWorker {

@@ -32,7 +32,7 @@ struct SettledCluster {
         state.network = network
         let content = try DesiredContent(desired: cluster, state: state, secretsVersion: secrets.versionID)
         observation.cloud.network = .init(record: network, isUp: true, tags: [Tag.etcdMark: state.etcd.tag ?? ""])
-        for design in desiredMachines { try settle(design, content: content) }
+        for definition in desiredMachines { try settle(definition, content: content) }
         observation.cloud.machines.sort { $0.name < $1.name }
         observation.cluster.api = APIHealth(status: .ready)
         observation.cluster.manifestsDigest = content.manifestsDigest
@@ -55,42 +55,43 @@ struct SettledCluster {
         return cluster
     }
 
-    private mutating func settle(_ design: DesiredMachine, content: DesiredContent) throws {
-        let place = Int(design.podCIDR.base.rawValue >> 8 & 0x7FFF)
+    private mutating func settle(_ definition: DesiredMachine, content: DesiredContent) throws {
+        let place = Int(definition.podCIDR.base.rawValue >> 8 & 0x7FFF)
         let address = Fixtures.cidr("100.96.0.0/16").address(at: 11 + place) ?? Fixtures.address("100.96.255.254")
-        let id = "local:///\(state.uid)/\(design.name)"
-        let hostKey = secrets.hostKey(for: design.name).fingerprint
+        let id = "local:///\(state.uid)/\(definition.name)"
+        let hostKey = secrets.hostKey(for: definition.name).fingerprint
         state.apply(
             .machineIntended(
                 MachineEntry(
-                    design, token: "\(state.uid)-\(design.name)", hostKeyFingerprint: hostKey)))
-        state.apply(.machineMade(name: design.name, providerID: id, address: address))
+                    definition, token: "\(state.uid)-\(definition.name)", hostKeyFingerprint: hostKey)))
+        state.apply(.machineMade(name: definition.name, providerID: id, address: address))
         observation.cloud.machines.append(
             MachineRecord(
-                name: design.name, providerID: id, zone: design.zone, role: design.role, instanceType: design.instanceType,
+                name: definition.name, providerID: id, zone: definition.zone, role: definition.role, instanceType: definition.instanceType,
                 address: address, status: .running, tags: [Tag.clusterUID: state.uid, Tag.hostKey: hostKey]))
-        observation.cloud.routes["\(design.podCIDR)"] = design.name
-        let services = (design.role == .controlPlane ? NodeService.controlPlane : []) + NodeService.node
-        observation.hosts[design.name] = .reached(
+        observation.cloud.routes["\(definition.podCIDR)"] = definition.name
+        let services = (definition.role == .controlPlane ? NodeService.controlPlane : []) + NodeService.node
+        observation.hosts[definition.name] = .reached(
             HostFacts(
-                specDigest: try content.specDigest(design), binaries: state.desired.spec.kubernetesVersion,
-                services: Dictionary(uniqueKeysWithValues: services.map { ($0, "active") }), hasEtcdData: design.role == .controlPlane,
+                specDigest: try content.specDigest(definition), binaries: state.desired.spec.kubernetesVersion,
+                services: Dictionary(uniqueKeysWithValues: services.map { ($0, "active") }), hasEtcdData: definition.role == .controlPlane,
                 bootID: "boot-1", certificatesUntil: Int(Self.now.timeIntervalSince1970) + 365 * 86400,
-                recoveryKit: design.role == .controlPlane ? content.recoveryDigest : nil))
-        let wanted = content.node(design)
+                recoveryKit: definition.role == .controlPlane ? content.recoveryDigest : nil))
+        let wanted = content.node(definition)
         observation.cluster.nodes.append(
             NodeObservation(
-                name: design.name, providerID: id, podCIDR: "\(design.podCIDR)", labels: wanted.labels, taints: wanted.taints,
+                name: definition.name, providerID: id, podCIDR: "\(definition.podCIDR)", labels: wanted.labels, taints: wanted.taints,
                 conditions: [.init(type: "Ready", status: "True", message: "kubelet is posting ready status")],
                 kubeletVersion: "v1.20.2", addresses: ["\(address)"], resourceVersion: "1"))
-        if design.role == .controlPlane { observation.cluster.controlPlane[design.name] = APIHealth(status: .ready) }
+        if definition.role == .controlPlane { observation.cluster.controlPlane[definition.name] = APIHealth(status: .ready) }
     }
 
-    private func pods(_ design: DesiredMachine) -> [PodObservation] {
+    private func pods(_ definition: DesiredMachine) -> [PodObservation] {
         (1...3).map { number in
             PodObservation(
-                namespace: "default", name: "web-\(design.ordinal)-\(number)", uid: "\(design.name)-\(number)", node: design.name,
-                phase: "Running", isReady: true, podIP: "\(design.podCIDR.base)", labels: ["app": "web"],
+                namespace: "default", name: "web-\(definition.ordinal)-\(number)", uid: "\(definition.name)-\(number)",
+                node: definition.name,
+                phase: "Running", isReady: true, podIP: "\(definition.podCIDR.base)", labels: ["app": "web"],
                 controller: .init(kind: "ReplicaSet", name: "web"))
         }
     }

@@ -15,7 +15,7 @@ struct ConsoleTests {
         _ = try await cloud.ensureNetwork(Sample.network())
         for (name, type, isLatest) in [("demo-nodes-1a-1", "t3.medium", true), ("demo-nodes-1a-2", "t2.medium", false)] {
             var request = Sample.machine(name, .worker)
-            request.design.instanceType = type
+            request.definition.instanceType = type
             _ = try await cloud.createMachine(request)
             let lines = try await cloud.consoleTail(Sample.identity, name: name, lines: 1)
             let isEarly = lines == ["as of the last start"]

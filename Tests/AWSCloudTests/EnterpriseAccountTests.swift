@@ -148,7 +148,7 @@ struct EnterpriseAccountTests {
         let cause: String = refused?.cause ?? ""
         #expect(cause.contains("no prefix list pl-0a1b2c3d") && cause.contains("no security group sg-0a1b2c3d"))
         #expect(cause.contains("\(company.groups[0]) is tagged as the cluster's"))
-        let desiredMachines = [Sample.machine(Sample.worker, .worker).design]
+        let desiredMachines = [Sample.machine(Sample.worker, .worker).definition]
         let keyless = await #expect(throws: SlipwayError.self) { try await cloud.checkNewMachines(desiredMachines, of: wrong) }
         #expect(keyless?.cause.hasSuffix("is unknown to KMS") == true)
     }

@@ -59,7 +59,7 @@ struct LaunchTests {
         let cloud = try account.cloud()
         _ = try await cloud.ensureNetwork(Sample.network())
         var large = request
-        large.design.instanceType = "p5.48xlarge"
+        large.definition.instanceType = "p5.48xlarge"
         let refused = await #expect(throws: SlipwayError.self) { try await cloud.createMachine(large) }
         #expect(refused?.cause.contains("InsufficientInstanceCapacity") == true)
         #expect(try await cloud.createMachine(request).instanceType == "t3.medium")

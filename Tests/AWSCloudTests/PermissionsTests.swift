@@ -76,7 +76,7 @@ struct PermissionsTests {
         var machine = Sample.machine(Sample.controlPlaneNode, .controlPlane)
         machine.cloud = spec.cloud
         _ = try await cloud.createMachine(machine)
-        try await cloud.setRoute(Sample.identity, podCIDR: machine.design.podCIDR, machine: Sample.controlPlaneNode)
+        try await cloud.setRoute(Sample.identity, podCIDR: machine.definition.podCIDR, machine: Sample.controlPlaneNode)
         try await cloud.joinEndpoint(Sample.identity, machine: Sample.controlPlaneNode)
 
         let calls: [String: Int] = cloud.calls ?? [:]

@@ -12,10 +12,11 @@ import Testing
     }
 
     @Test func poolHasAPriceOnlyIfEveryMachineHasOne() throws {
-        var machines = ["m5.large", "t3.medium"].map { Fixtures.design(name: $0, zone: "us-east-1a", role: .worker, instanceType: $0) }
+        var machines = ["m5.large", "t3.medium"].map { Fixtures.definition(name: $0, zone: "us-east-1a", role: .worker, instanceType: $0) }
         #expect(AWSPrices.monthly(machines) == MonthlyPrice(100, currency: "USD", basis: "us-east-1, January 2025"))
         #expect(
-            AWSPrices.monthly(machines + [Fixtures.design(name: "c", zone: "us-east-1a", role: .worker, instanceType: "x9.large")]) == nil)
+            AWSPrices.monthly(machines + [Fixtures.definition(name: "c", zone: "us-east-1a", role: .worker, instanceType: "x9.large")])
+                == nil)
         machines[0].market = .spot
         #expect(AWSPrices.monthly(machines) == nil)
     }

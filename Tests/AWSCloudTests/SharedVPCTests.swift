@@ -99,9 +99,10 @@ struct SharedVPCTests {
     }
 
     @Test func `The pod range must not overlap the VPC`() throws {
-        let design = try DesiredAWSNetwork(try spec(in: "vpc-00000000"))
+        let definition = try DesiredAWSNetwork(try spec(in: "vpc-00000000"))
         let problems = SharedVPC.problems(
-            design, id: "vpc-00000000", ranges: [design.vpcCIDR], subnets: [:], hasGateway: true, podCIDR: Fixtures.cidr("10.9.192.0/18"))
+            definition, id: "vpc-00000000", ranges: [definition.vpcCIDR], subnets: [:], hasGateway: true,
+            podCIDR: Fixtures.cidr("10.9.192.0/18"))
         #expect(problems == ["the pod range 10.9.192.0/18 overlaps vpc-00000000, 10.9.128.0/17"])
     }
 }

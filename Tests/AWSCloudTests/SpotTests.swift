@@ -12,7 +12,7 @@ struct SpotLifecycleTests {
         let cloud = try account.cloud()
         _ = try await cloud.ensureNetwork(Sample.network())
         var request = Sample.machine(Sample.worker, .worker, zone: "us-east-1b")
-        request.design.market = .spot
+        request.definition.market = .spot
         let made = try await cloud.createMachine(request)
         #expect(made.market == .spot && made.status == .running)
         #expect(try await account.cloud().createMachine(request).providerID == made.providerID)
@@ -34,9 +34,9 @@ struct SpotLifecycleTests {
         _ = try await cloud.ensureNetwork(Sample.network())
         try await account.setSwitch("sold-out", to: "t3.medium@us-east-1b t3.large@us-east-1a")
         var first = Sample.machine(Sample.worker, .worker, zone: "us-east-1b")
-        first.design.market = .spot
+        first.definition.market = .spot
         var second = first
-        second.design.instanceType = "t3.large"
+        second.definition.instanceType = "t3.large"
         let refused = await #expect(throws: SlipwayError.self) { try await cloud.createMachine(first) }
         #expect(refused?.lacksCapacity == true)
         let made = try await cloud.createMachine(second)

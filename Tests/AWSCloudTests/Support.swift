@@ -212,7 +212,7 @@ enum Sample {
     static func machine(_ name: String, _ role: MachineRole, zone: String = "us-east-1a") -> MachineRequest {
         let pool = role == .controlPlane ? MachineRole.controlPlanePool : "nodes"
         return MachineRequest(
-            cluster: identity, design: Fixtures.design(name: name, zone: zone, role: role, instanceType: "t3.medium"),
+            cluster: identity, definition: Fixtures.definition(name: name, zone: zone, role: role, instanceType: "t3.medium"),
             token: "\(identity.uid)-\(name)",
             tags: [
                 Tag.cluster: identity.name, Tag.clusterUID: identity.uid, Tag.store: "file:///test", Tag.pool: pool,

@@ -26,12 +26,12 @@ struct VolumeKeyTests {
         #expect(ended?.cause.contains("Client.InternalError") == true && ended?.hint?.contains("kms:CreateGrant") == true)
         // The documented policy is enough.
         try await account.setSwitch("ebs-key-closed", to: "")
-        try await cloud.checkNewMachines([request.design], of: cluster)
+        try await cloud.checkNewMachines([request.definition], of: cluster)
         _ = try await cloud.createMachine(request)
         #expect(try await cloud.existing(Sample.identity, Sample.worker).status == .running)
 
         try await account.setSwitch("ebs-key-state", to: "Disabled")
-        let refused = await #expect(throws: SlipwayError.self) { try await cloud.checkNewMachines([request.design], of: cluster) }
+        let refused = await #expect(throws: SlipwayError.self) { try await cloud.checkNewMachines([request.definition], of: cluster) }
         #expect(refused?.code == .refused && refused?.cause.hasSuffix("is Disabled") == true)
     }
 

@@ -37,9 +37,9 @@ import Testing
         func input(_ role: MachineRole, _ name: String?) throws -> NodeContentInput {
             var spec = Self.onAWS
             spec.cloud.aws = AWSCloudSpec(region: "eu-central-1", dnsName: name)
-            var design = Self.design
-            if role == .worker { (design.role, design.pool) = (.worker, "nodes") }
-            return try NodeContentInput(cluster: Fixture.cluster, spec: spec, machine: design, secretsVersion: "1", late: late)
+            var definition = Self.definition
+            if role == .worker { (definition.role, definition.pool) = (.worker, "nodes") }
+            return try NodeContentInput(cluster: Fixture.cluster, spec: spec, machine: definition, secretsVersion: "1", late: late)
         }
         let name = "api.demo.example.com"
         let certificate = try #require(try NodeContent.render(input(.controlPlane, name)).certificate(named: "apiserver"))
@@ -68,7 +68,7 @@ import Testing
             ])
         #expect(Set(content.files.map(\.path)).subtracting(local.files.map(\.path)).isEmpty)
         #expect(
-            try NodeContentInput(cluster: Fixture.cluster, spec: Self.onAWS, machine: Self.design, secretsVersion: "1").sharesAPIAddress
+            try NodeContentInput(cluster: Fixture.cluster, spec: Self.onAWS, machine: Self.definition, secretsVersion: "1").sharesAPIAddress
                 == false)
     }
 
@@ -96,7 +96,7 @@ import Testing
         #expect(try !NodeContent.render(input(.local, minor: 36)).text(at: unit).contains("OWN_KERNEL"))
     }
 
-    private static let design = DesiredMachine(
+    private static let definition = DesiredMachine(
         name: "demo-control-plane-a-1", pool: MachineRole.controlPlanePool, zone: "eu-central-1a", role: .controlPlane, ordinal: 1,
         instanceType: "t3.medium", podCIDR: Fixture.cidr("10.244.0.0/24"))
     private static var onAWS: ClusterSpec {

@@ -3,7 +3,7 @@ import ClusterModel
 import Testing
 
 @Suite struct DesiredNodeTests {
-    private func design(_ role: MachineRole, version: String, pool: PoolSpec? = nil) throws -> DesiredNode {
+    private func definition(_ role: MachineRole, version: String, pool: PoolSpec? = nil) throws -> DesiredNode {
         let machine = DesiredMachine(
             name: "demo-nodes-a-1", pool: role == .worker ? "nodes" : MachineRole.controlPlanePool, zone: "local-a", role: role, ordinal: 1,
             instanceType: "local.small", podCIDR: Fixture.cidr("10.244.1.0/24"))
@@ -14,7 +14,7 @@ import Testing
         ("1.20.2", ["master"]), ("1.33.0", ["control-plane"]), ("1.36.2", ["control-plane"]),
     ])
     func controlPlaneTaintsMatchKubeadm(version: String, keys: [String]) throws {
-        let taints = try design(.controlPlane, version: version).taints
+        let taints = try definition(.controlPlane, version: version).taints
         #expect(taints == keys.map { Taint(key: "node-role.kubernetes.io/\($0)", effect: .noSchedule) })
     }
 
@@ -23,17 +23,17 @@ import Testing
             name: "nodes", zones: ["local-a"], count: 1, instanceType: "local.small",
             labels: ["tier": "web", DesiredNodes.poolLabel: "lie"],
             taints: [Taint(key: "a", effect: .noSchedule)])
-        let worker = try design(.worker, version: "1.20.2", pool: pool)
+        let worker = try definition(.worker, version: "1.20.2", pool: pool)
         #expect(
             worker.labels == [
                 "tier": "web", "slipway.dev/pool": "nodes", "topology.kubernetes.io/zone": "local-a",
                 "node.kubernetes.io/instance-type": "local.small",
             ])
         #expect(worker.taints == pool.taints)
-        let old = try design(.controlPlane, version: "1.20.2").labels
+        let old = try definition(.controlPlane, version: "1.20.2").labels
         #expect(old["node-role.kubernetes.io/master"] == "")
         #expect(old["node-role.kubernetes.io/control-plane"] == "")
-        #expect(try design(.controlPlane, version: "1.33.0").labels["node-role.kubernetes.io/master"] == nil)
+        #expect(try definition(.controlPlane, version: "1.33.0").labels["node-role.kubernetes.io/master"] == nil)
     }
 
     @Test func appliedManifestsDigestIsRecorded() throws {

@@ -18,13 +18,13 @@ enum Fixture {
         taints: [Taint]? = nil, late: LateValues = Fixture.late
     ) throws -> NodeContentInput {
         let isControlPlane = role == .controlPlane
-        let design = DesiredMachine(
+        let definition = DesiredMachine(
             name: machine ?? (isControlPlane ? "demo-control-plane-a-1" : "demo-nodes-a-1"),
             pool: isControlPlane ? MachineRole.controlPlanePool : "nodes", zone: "local-a", role: role, ordinal: 1,
             instanceType: "local.small",
             podCIDR: cidr(podCIDR ?? (isControlPlane ? "10.244.0.0/24" : "10.244.1.0/24")))
         var input = try NodeContentInput(
-            cluster: cluster, spec: spec(version: version), machine: design, secretsVersion: "1", late: late)
+            cluster: cluster, spec: spec(version: version), machine: definition, secretsVersion: "1", late: late)
         if let taints { input.taints = taints }
         return input
     }

@@ -9,11 +9,11 @@ import Testing
     @Test(arguments: [true, false]) func workerCommandsMatchFullRender(runsKubeProxy: Bool) throws {
         var spec = Fixtures.cluster().spec
         spec.network.kubeProxy = runsKubeProxy
-        let design = DesiredMachine(
+        let definition = DesiredMachine(
             name: "demo-nodes-a-1", pool: "nodes", zone: "local-a", role: .worker, ordinal: 1, instanceType: "local.small",
             podCIDR: Fixtures.cidr("10.244.7.0/24"))
         let input = try NodeContentInput(
-            cluster: ClusterIdentity(name: "demo", uid: "0011aabb"), spec: spec, machine: design, secretsVersion: "one")
+            cluster: ClusterIdentity(name: "demo", uid: "0011aabb"), spec: spec, machine: definition, secretsVersion: "one")
         var brief = try NodeRenderer(input)
         var full = brief
         try brief.addCommands()

@@ -13,11 +13,11 @@ import Testing
         var spec = Fixtures.cluster().spec
         spec.kubernetesVersion = version
         spec.network.podCIDR = Fixtures.cidr(pods)
-        let design = DesiredMachine(
+        let definition = DesiredMachine(
             name: machine, pool: role == .controlPlane ? MachineRole.controlPlanePool : "nodes", zone: "local-a", role: role, ordinal: 1,
             instanceType: "local.small", podCIDR: Fixtures.cidr(range))
         return try NodeContentInput(
-            cluster: ClusterIdentity(name: "demo", uid: "0011aabb"), spec: spec, machine: design, secretsVersion: "one")
+            cluster: ClusterIdentity(name: "demo", uid: "0011aabb"), spec: spec, machine: definition, secretsVersion: "one")
     }
 
     @Test(arguments: TestDepth.isLong ? [20, 24, 28, 32, 36] : [20, 36]) func digestsMatchFullRender(minor: Int) throws {

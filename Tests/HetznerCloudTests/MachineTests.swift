@@ -103,9 +103,9 @@ struct MachineTests {
     }
 
     @Test func `No placement group gets more than ten of a hundred workers`() {
-        let groups = Dictionary(grouping: 0..<100) { HetznerCloud.placementGroup(of: Project.request($0).design) }
+        let groups = Dictionary(grouping: 0..<100) { HetznerCloud.placementGroup(of: Project.request($0).definition) }
         #expect(groups.count == 13 && groups.values.allSatisfy { $0.count <= 10 })
-        let controlPlane = [0, 9, 70].map { HetznerCloud.placementGroup(of: Project.request($0, .controlPlane).design) }
+        let controlPlane = [0, 9, 70].map { HetznerCloud.placementGroup(of: Project.request($0, .controlPlane).definition) }
         #expect(Set(controlPlane).count == 1)
     }
 }

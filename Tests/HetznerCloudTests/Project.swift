@@ -62,15 +62,15 @@ struct Project: Sendable {
     /// Returns the request for a machine whose pod range is 10.244.NUMBER.0/24.
     static func request(_ number: Int, _ role: MachineRole = .worker, type: String = "cpx22") -> MachineRequest {
         let pool = role == .worker ? "nodes" : MachineRole.controlPlanePool
-        let design = DesiredMachine(
+        let definition = DesiredMachine(
             name: "demo-\(pool)-fsn1-\(number)", pool: pool, zone: "fsn1", role: role, ordinal: number, instanceType: type,
             podCIDR: Fixtures.cidr("10.244.\(number).0/24"))
-        let token = cluster.token(of: design.name)
+        let token = cluster.token(of: definition.name)
         let own = [
-            Tag.pool: pool, Tag.role: role.rawValue, Tag.token: token, Tag.podCIDR: "\(design.podCIDR)", Tag.hostKey: "SHA256:a+b/c",
+            Tag.pool: pool, Tag.role: role.rawValue, Tag.token: token, Tag.podCIDR: "\(definition.podCIDR)", Tag.hostKey: "SHA256:a+b/c",
         ]
         return MachineRequest(
-            cluster: cluster, design: design, token: token, tags: tags.merging(own) { $1 }, hostKey: Secret("seed"),
+            cluster: cluster, definition: definition, token: token, tags: tags.merging(own) { $1 }, hostKey: Secret("seed"),
             authorizedKeys: ["ssh-ed25519 AAAA slipway-demo"], toolsCheck: ":")
     }
 

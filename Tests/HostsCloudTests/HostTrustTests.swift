@@ -7,8 +7,8 @@ import Testing
 
 /// A worker can write anything into its own files. Host 1 is the control plane, and the others are workers.
 @Suite struct HostTrustTests {
-    private let controlPlane = Sample.design(1, .controlPlane).name
-    private let worker = Sample.design(2, .worker).name
+    private let controlPlane = Sample.definition(1, .controlPlane).name
+    private let worker = Sample.definition(2, .worker).name
 
     private var cluster: Cluster {
         var cluster = Sample.cluster(workers: [2, 3])
@@ -19,7 +19,7 @@ import Testing
     private func claimedHosts() async throws -> HostsHarness {
         let harness = HostsHarness(cluster)
         let cloud = try harness.cloud()
-        for number in 1...3 { try await harness.claim(Sample.design(number, number == 1 ? .controlPlane : .worker), in: cloud) }
+        for number in 1...3 { try await harness.claim(Sample.definition(number, number == 1 ? .controlPlane : .worker), in: cloud) }
         return harness
     }
 
@@ -104,7 +104,7 @@ import Testing
         try editClaim(3, in: harness) { $0.machine = name }
         // A claim file with shell syntax counts as damaged, and its host keeps the name that the state has for it.
         let names = try await observe(harness, hasState: true).machines.map(\.name)
-        #expect(names.filter { $0 != Sample.design(3, .worker).name } == [controlPlane, worker])
+        #expect(names.filter { $0 != Sample.definition(3, .worker).name } == [controlPlane, worker])
     }
 
     // MARK: Tags
@@ -158,7 +158,7 @@ import Testing
         harness.hosts.change(1) { $0.survey += peerKey(of: 2, 9) }
         let cloud = try harness.cloud()
         try await cloud.deleteMachine(Sample.identity, name: worker)
-        try await harness.claim(Sample.design(2, .worker), in: cloud)
+        try await harness.claim(Sample.definition(2, .worker), in: cloud)
         try await cloud.setRoute(Sample.identity, podCIDR: Fixtures.cidr("10.244.2.0/24"), machine: worker)
         #expect(harness.hosts.host(1).tableScript.contains("192.0.2.2 worker \(MockHosts.wireGuardKey(2))"))
     }
@@ -169,7 +169,7 @@ import Testing
         let harness = try await claimedHosts()
         harness.hosts.change(1) { $0 = MockHosts.Host() }
         let cloud = try harness.cloud()
-        try await harness.claim(Sample.design(4, .controlPlane), in: cloud)
+        try await harness.claim(Sample.definition(4, .controlPlane), in: cloud)
         #expect(await cloud.storedTags(of: Sample.identity).tags[Tag.highWaterPrefix + "nodes"] == "3")
     }
 }

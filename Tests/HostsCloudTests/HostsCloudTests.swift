@@ -16,8 +16,8 @@ extension HostsCloud {
 }
 
 @Suite struct HostsCloudTests {
-    private let controlPlane = Sample.design(1, .controlPlane).name
-    private let worker = Sample.design(2, .worker).name
+    private let controlPlane = Sample.definition(1, .controlPlane).name
+    private let worker = Sample.definition(2, .worker).name
 
     private func failure(_ body: () async throws -> Void) async throws -> SlipwayError {
         var caught: SlipwayError?
@@ -55,7 +55,9 @@ extension HostsCloud {
         let grown = Sample.cluster(workers: [2, 3])
         harness.hosts.change(3) { $0.isSilent = true }
         try await harness.cloud(towards: grown).preflight(grown)
-        let error = try await failure { try await harness.cloud(towards: grown).checkNewMachines([Sample.design(3, .worker)], of: grown) }
+        let error = try await failure {
+            try await harness.cloud(towards: grown).checkNewMachines([Sample.definition(3, .worker)], of: grown)
+        }
         #expect(error.cause.contains("192.0.2.3 is silent"))
     }
 
@@ -150,7 +152,7 @@ extension HostsCloud {
         let harness = HostsHarness(Sample.cluster())
         let foreign = try Sample.claimFile(of: ClusterIdentity(name: "demo", uid: "ffffffff")).line
         harness.hosts.change(2) { $0.claimFile = foreign }
-        let error = try await failure { try await harness.claim(Sample.design(2, .worker), in: harness.cloud()) }
+        let error = try await failure { try await harness.claim(Sample.definition(2, .worker), in: harness.cloud()) }
         #expect(error.code == .refused)
         #expect(error.cause.contains("ffffffff"))
         #expect(harness.hosts.addressesThatRan(.claim).isEmpty)
@@ -190,8 +192,8 @@ extension HostsCloud {
     @Test func peerTableIsSentOncePerHostForManyRoutes() async throws {
         let harness = HostsHarness(Sample.cluster(workers: Array(2...200)))
         let cloud = try harness.cloud()
-        let desiredMachines = (1...200).map { Sample.design($0, $0 == 1 ? .controlPlane : .worker) }
-        for design in desiredMachines { try await harness.claim(design, in: cloud) }
+        let desiredMachines = (1...200).map { Sample.definition($0, $0 == 1 ? .controlPlane : .worker) }
+        for definition in desiredMachines { try await harness.claim(definition, in: cloud) }
         _ = try await desiredMachines.concurrentMap { try await cloud.setRoute(Sample.identity, podCIDR: $0.podCIDR, machine: $0.name) }
         let all = (1...200).map { Sample.address($0) }
         #expect(harness.hosts.addressesThatRan(.table) == all)
@@ -203,7 +205,7 @@ extension HostsCloud {
     @Test func peerTableWaitsForAClaimThatIsAboutToEnd() async throws {
         let harness = HostsHarness(Sample.cluster())
         let cloud = try harness.cloud()
-        let (first, second) = (Sample.design(1, .controlPlane), Sample.design(2, .worker))
+        let (first, second) = (Sample.definition(1, .controlPlane), Sample.definition(2, .worker))
         try await harness.claim(first, in: cloud)
         harness.hosts.change(2) { $0.claimDuration = .milliseconds(100) }
         let claim = Task { try await harness.claim(second, in: cloud) }

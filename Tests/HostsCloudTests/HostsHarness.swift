@@ -18,8 +18,8 @@ final class HostsHarness: Sendable {
         cluster.spec.cloud.hosts = settings
         let harness = HostsHarness(cluster)
         let cloud = try harness.cloud()
-        try await harness.claim(Sample.design(1, .controlPlane), in: cloud)
-        try await harness.claim(Sample.design(2, .worker), in: cloud)
+        try await harness.claim(Sample.definition(1, .controlPlane), in: cloud)
+        try await harness.claim(Sample.definition(2, .worker), in: cloud)
         return harness
     }
 
@@ -45,13 +45,14 @@ final class HostsHarness: Sendable {
         }
     }
 
-    func claim(_ design: DesiredMachine, in cloud: HostsCloud) async throws {
+    func claim(_ definition: DesiredMachine, in cloud: HostsCloud) async throws {
         let request = MachineRequest(
-            cluster: Sample.identity, design: design, token: "token", tags: [:], hostKey: Secret("unused"), authorizedKeys: [],
+            cluster: Sample.identity, definition: definition, token: "token", tags: [:], hostKey: Secret("unused"), authorizedKeys: [],
             toolsCheck: nil)
         let record = try await cloud.createMachine(request)
         let entry = MachineEntry(
-            design, token: "token", hostKeyFingerprint: record.tags[Tag.hostKey], providerID: record.providerID, address: record.address)
+            definition, token: "token", hostKeyFingerprint: record.tags[Tag.hostKey], providerID: record.providerID, address: record.address
+        )
         state.withLock { $0.apply(.machineIntended(entry)) }
     }
 }

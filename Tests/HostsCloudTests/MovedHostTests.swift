@@ -14,18 +14,19 @@ import Testing
         var cluster = Sample.cluster(controlPlane: [200])
         var state = ClusterState(lineage: "lineage", uid: Sample.identity.uid, desired: cluster)
         for number in [1, 2] {
-            var design = Sample.design(number, .worker)
-            design.host = line(100 + number, cluster: network == nil ? number : nil)
+            var definition = Sample.definition(number, .worker)
+            definition.host = line(100 + number, cluster: network == nil ? number : nil)
             let entry = MachineEntry(
-                design, token: "token", hostKeyFingerprint: "SHA256:\(number)", providerID: design.name, address: Sample.address(number),
-                accessAddress: design.host?.address)
+                definition, token: "token", hostKeyFingerprint: "SHA256:\(number)", providerID: definition.name,
+                address: Sample.address(number),
+                accessAddress: definition.host?.address)
             state.apply(.machineIntended(entry))
         }
         cluster.spec.cloud.hosts?.network = network.map { Fixtures.cidr($0) }
         cluster.spec.pools[0].hosts = lines
         for _ in 1...2 { state.apply(.desired(cluster)) }
         return state.machines.values.sorted { $0.name < $1.name }.map { entry in
-            let stays = PoolHosts("nodes", of: cluster.spec)?.lists(entry.design) == true
+            let stays = PoolHosts("nodes", of: cluster.spec)?.lists(entry.definition) == true
             return "\((entry.loginAddress?.rawValue ?? 0) & 255) \(stays ? "stays" : "leaves")"
         }
     }

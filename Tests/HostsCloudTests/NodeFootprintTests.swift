@@ -19,7 +19,7 @@ import Testing
             spec.access.sshPublicKeys = ["ssh-ed25519 AAAA me"]
             spec.registries = [RegistrySpec(name: "docker.io", mirrors: ["https://mirror.example.com"])]
             spec.keeper = KeeperSpec(package: "/slipway.deb", sha256: "digest", store: "s3://clusters")
-            let input = try NodeContentInput(cluster: Sample.identity, spec: spec, machine: Sample.design(1, role), secretsVersion: "1")
+            let input = try NodeContentInput(cluster: Sample.identity, spec: spec, machine: Sample.definition(1, role), secretsVersion: "1")
             let content = try NodeContent.render(input)
             var paths: [String] = content.files.map(\.path)
             paths += content.certificates.flatMap(\.paths)

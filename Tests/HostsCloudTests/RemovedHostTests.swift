@@ -5,7 +5,7 @@ import Testing
 
 /// The worker on host 2 is removed while it is down.
 @Suite struct RemovedHostTests {
-    private static let machine = Sample.design(2, .worker).name
+    private static let machine = Sample.definition(2, .worker).name
     private static let mark = "mark \(Sample.identity.token(of: machine))\n"
 
     private func harness(_ settings: HostsCloudSpec = HostsCloudSpec()) async throws -> HostsHarness {
@@ -73,7 +73,7 @@ import Testing
 
     @Test func hostsOfAnOlderClusterAreMarkedOnce() async throws {
         let harness = try await HostsHarness.withTwoHosts()
-        let release = HostRelease(Sample.design(2, .worker), of: Sample.identity, network: Sample.cluster().spec.network)
+        let release = HostRelease(Sample.definition(2, .worker), of: Sample.identity, network: Sample.cluster().spec.network)
         harness.hosts.change(2) { $0.survey = Self.mark + "cleaner \(PeerTable.checksum(of: release.script))\n" }
         let cloud = try harness.cloud()
         for _ in 1...2 { try await cloud.markHosts(of: Sample.identity) }
@@ -82,7 +82,7 @@ import Testing
 
     @Test(arguments: [("", "0"), ("--help", "0"), ("--yes please", "64")])
     func cleanupScriptOnlyExplainsItselfWithoutYes(arguments: String, status: String) async throws {
-        let release = HostRelease(Sample.design(2, .worker), of: Sample.identity, network: Sample.cluster().spec.network)
+        let release = HostRelease(Sample.definition(2, .worker), of: Sample.identity, network: Sample.cluster().spec.network)
         let output = try await shell("sh -c \(release.script.shellQuoted) clean \(arguments); echo $?")
         #expect(output.contains("This host is \(Self.machine) of the cluster demo") && output.hasSuffix("\n\(status)\n"))
     }

@@ -26,13 +26,13 @@ enum Sample {
         return cluster
     }
 
-    static func design(_ number: Int, _ role: MachineRole) -> DesiredMachine {
+    static func definition(_ number: Int, _ role: MachineRole) -> DesiredMachine {
         let pool = role == .controlPlane ? MachineRole.controlPlanePool : "nodes"
-        var design = DesiredMachine(
+        var definition = DesiredMachine(
             name: "demo-\(pool)-a-\(number)", pool: pool, zone: "a", role: role, ordinal: number, instanceType: "host",
             podCIDR: Fixtures.cidr("10.244.\(number).0/24"))
-        design.host = host(number)
-        return design
+        definition.host = host(number)
+        return definition
     }
 
     static func claimFile(_ machine: String = "demo-nodes-a-2", of cluster: ClusterIdentity = Sample.identity) -> HostClaimFile {

@@ -15,7 +15,7 @@ import Testing
     private func hosts(claiming numbers: [Int]) async throws -> HostsHarness {
         let harness = HostsHarness(Self.cluster(controlPlane: numbers, isFloating: false))
         let cloud = try harness.cloud()
-        for number in numbers { try await harness.claim(Sample.design(number, .controlPlane), in: cloud) }
+        for number in numbers { try await harness.claim(Sample.definition(number, .controlPlane), in: cloud) }
         harness.hosts.change(1) { $0.vrrp = "sent\n" }
         harness.hosts.change(2) { $0.vrrp = "heard 192.0.2.1\nheard 192.0.2.3\nsent\n" }
         harness.hosts.change(3) { $0.vrrp = "heard 192.0.2.1\nheard 192.0.2.2\nsent\n" }
@@ -36,7 +36,7 @@ import Testing
     @Test func growthIsRefusedIfAMemberMissesTheNewHosts() async throws {
         let cloud = try await hosts(claiming: [1]).cloud(towards: three)
         try await cloud.preflight(three)
-        let new = [2, 3].map { Sample.design($0, .controlPlane) }
+        let new = [2, 3].map { Sample.definition($0, .controlPlane) }
         let error = await #expect(throws: SlipwayError.self) { try await cloud.checkNewMachines(new, of: three) }
         #expect(error?.cause.contains("192.0.2.1: VRRP from 192.0.2.2, 192.0.2.3 does not arrive") == true)
     }

@@ -87,7 +87,7 @@ final class LocalHarness: Sendable {
         let key = hostKey(cluster, name)
         if !disk.exists(key) { try await Self.keygen(key) }
         return MachineRequest(
-            cluster: cluster, design: Fixtures.design(name: name, zone: zone, role: .worker, instanceType: type), token: token,
+            cluster: cluster, definition: Fixtures.definition(name: name, zone: zone, role: .worker, instanceType: type), token: token,
             tags: [Tag.clusterUID: cluster.uid, Tag.token: token], hostKey: Secret(try #require(try disk.read(key))),
             authorizedKeys: [try #require(try disk.text("\(login).pub"))], toolsCheck: "")
     }

@@ -17,7 +17,7 @@ import Testing
     private func machine(_ simulator: Simulator, _ name: String = "demo-nodes-a-1") async throws -> MachineRecord {
         try await simulator.createMachine(
             MachineRequest(
-                cluster: cluster, design: Fixtures.design(name: name, zone: "a", role: .worker, instanceType: "local.small"),
+                cluster: cluster, definition: Fixtures.definition(name: name, zone: "a", role: .worker, instanceType: "local.small"),
                 token: "token", tags: [Tag.hostKey: "SHA256:pinned"], hostKey: Secret([]), authorizedKeys: ["ssh-ed25519 \(Self.key)"],
                 toolsCheck: ""))
     }

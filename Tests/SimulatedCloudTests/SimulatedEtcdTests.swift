@@ -19,7 +19,8 @@ import Testing
         for name in Self.names {
             let record = try await simulator.createMachine(
                 MachineRequest(
-                    cluster: Self.cluster, design: Fixtures.design(name: name, zone: "a", role: .controlPlane, instanceType: "local.small"),
+                    cluster: Self.cluster,
+                    definition: Fixtures.definition(name: name, zone: "a", role: .controlPlane, instanceType: "local.small"),
                     token: name, tags: [Tag.hostKey: "SHA256:pinned"], hostKey: Secret([]), authorizedKeys: [], toolsCheck: ""))
             let url = "https://\(record.address):2380"
             simulator.with { contents in

@@ -11,7 +11,7 @@ import Testing
         try await simulator.createMachine(
             MachineRequest(
                 cluster: Self.cluster,
-                design: Fixtures.design(name: "demo-nodes-a-1", zone: "a", role: .worker, instanceType: instanceType), token: token,
+                definition: Fixtures.definition(name: "demo-nodes-a-1", zone: "a", role: .worker, instanceType: instanceType), token: token,
                 tags: [:], hostKey: Secret([]), authorizedKeys: [], toolsCheck: ""))
     }
 

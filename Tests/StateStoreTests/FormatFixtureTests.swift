@@ -101,7 +101,7 @@ import Testing
         state.desired.spec.controlPlane.hosts = [HostSpec(address: Fixtures.address("192.0.2.1"))]
         state.desired.spec.pools[0].hosts = [host]
         var machine = try Sample.machine(1)
-        machine.design.host = host
+        machine.definition.host = host
         state.apply(.machineIntended(machine))
         return state
     }
@@ -124,7 +124,7 @@ import Testing
         var state = try Sample.state()
         for (number, name) in state.machines.keys.sorted().enumerated() {
             state.machines[name]?.version = KubernetesVersion(major: 1, minor: 35, patch: 6)
-            state.machines[name]?.design.replaces = "demo-nodes-a-\(number)"
+            state.machines[name]?.definition.replaces = "demo-nodes-a-\(number)"
         }
         state.apply(.rolling(["nodes": 3]))
         let document = try Self.fixture("v1/state-upgrade.json") { try StateDocument(state).bytes() }
@@ -254,7 +254,7 @@ import Testing
         state.desired.spec.cloud = CloudSpec(provider: .aws, aws: aws)
         state.network?.ids = ["security group nodes": "sg-0a1b2c3d"]
         state.desired.spec.pools[0].spot = true
-        for name in state.machines.keys { state.machines[name]?.design.market = .spot }
+        for name in state.machines.keys { state.machines[name]?.definition.market = .spot }
         state.account = "AWS account 123456789012"
         return state
     }
@@ -554,7 +554,7 @@ import Testing
             package: "/a.deb", sha256: String(repeating: "a", count: 64), store: "s3://all", kmsKey: "key")
         for name in newer.machines.keys {
             newer.machines[name]?.version = Fixtures.version
-            newer.machines[name]?.design.replaces = "another"
+            newer.machines[name]?.definition.replaces = "another"
             newer.machines[name]?.isUpgrading = true
             newer.machines[name]?.formerInstanceType = "t3.small"
         }

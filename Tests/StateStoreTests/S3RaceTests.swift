@@ -51,7 +51,7 @@ import Testing
                             let session = try #require(any as? S3StateSession)
                             for number in 0..<5 {
                                 var entry = try Sample.machine(writer * 1000 + turn * 10 + number + 1)
-                                entry.design.name = "demo-w\(writer)-\(turn)-\(number)"
+                                entry.definition.name = "demo-w\(writer)-\(turn)-\(number)"
                                 submitted.change { [name = entry.name] in _ = $0.insert(name) }
                                 do {
                                     try await session.record(.machineIntended(entry))

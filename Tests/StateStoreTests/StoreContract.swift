@@ -67,7 +67,7 @@ enum StoreContract {
                 ordinal += 1
                 var entry = try Sample.machine(ordinal)
                 // Cycle through twenty names to keep the document small.
-                entry.design.name = "demo-nodes-a-\(ordinal % 20 + 1)"
+                entry.definition.name = "demo-nodes-a-\(ordinal % 20 + 1)"
                 try await session.record(.machineIntended(entry))
                 recorded.change { [ordinal] in $0 = ordinal }
                 if ordinal % 3 == 0 { try await session.checkpoint() }

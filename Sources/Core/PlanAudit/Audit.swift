@@ -67,7 +67,7 @@ struct Audit {
     private var lostCapacity: [String] {
         guard !permissions.contains(.scaleDown) else { return [] }
         let resized = plan.targets(of: .resizeMachine)
-        let pools = Dictionary(grouping: state.machines.values.map(\.design) + created, by: \.pool)
+        let pools = Dictionary(grouping: state.machines.values.map(\.definition) + created, by: \.pool)
         return state.desired.spec.pools.compactMap { pool in
             let members = pools[pool.name] ?? []
             func hasNewSize(_ machine: DesiredMachine) -> Bool { pool.instanceTypes.contains(machine.instanceType) }

@@ -16,7 +16,7 @@ extension HetznerCloud {
         return try await changing(Address(.machine, request.name), doing: doing) { () async throws -> MachineRecord in
             let fields = try await serverFields(request)
             let tags = request.tags.merging([Tag.token: request.token]) { $1 }
-            let (server, started) = try await reportingWithdrawal(of: request.design) {
+            let (server, started) = try await reportingWithdrawal(of: request.definition) {
                 try await create(Hetzner.Server.self, named: request.name, of: cluster, tags: tags, fields)
             }
             guard server.tags[Tag.token] == request.token else {
@@ -71,7 +71,7 @@ extension HetznerCloud {
         userData.addNetwork(network.range, apiAddress: request.role == .controlPlane ? IPv4Address(address) : nil)
         let name = HetznerCloudSpec.resourceName(cluster)
         let key = try await shared(Hetzner.SSHKey.self, named: name, of: cluster, ["public_key": .string(Self.unusableKey())])
-        let groupName = "\(name)-\(Self.placementGroup(of: request.design))"
+        let groupName = "\(name)-\(Self.placementGroup(of: request.definition))"
         let group = try await shared(Hetzner.PlacementGroup.self, named: groupName, of: cluster, ["type": "spread"])
         let image = MachineTemplate(tags: request.tags)?.image ?? HetznerCloudSpec.defaultImage
         let firewalls: JSONValue = [["firewall": .int(firewall.id)]]

@@ -12,7 +12,7 @@ struct FloatingAddress {
 
     /// Returns nil if the host doesn't take part.
     init?(on member: HostInventory.Member, of cluster: ClusterIdentity, inventory: HostInventory) {
-        guard member.design.role == .controlPlane, let floating = inventory.settings.floatingAddress, let own = member.address else {
+        guard member.definition.role == .controlPlane, let floating = inventory.settings.floatingAddress, let own = member.address else {
             return nil
         }
         let environment = APIAddress.environment(

@@ -41,8 +41,8 @@ struct HostRelease {
 }
 
 extension HostRelease {
-    init(_ design: DesiredMachine, of cluster: ClusterIdentity, network: NetworkSpec) {
-        self.init(cluster: cluster, machine: design.name, role: design.role, podRange: "\(design.podCIDR)", network: network)
+    init(_ definition: DesiredMachine, of cluster: ClusterIdentity, network: NetworkSpec) {
+        self.init(cluster: cluster, machine: definition.name, role: definition.role, podRange: "\(definition.podCIDR)", network: network)
     }
 
     init(_ claimFile: HostClaimFile, network: NetworkSpec) {

@@ -15,13 +15,13 @@ struct HostTrust {
     func admit(_ survey: HostSurvey, from host: IPv4Address) -> HostSurvey {
         var survey = survey
         if var claimFile = survey.claimFile, let member = member(claimFile, at: host) {
-            let design = member.design
-            claimFile.role = design.role
-            claimFile.zone = design.zone
+            let definition = member.definition
+            claimFile.role = definition.role
+            claimFile.zone = definition.zone
             claimFile.address = member.address ?? claimFile.address
-            claimFile.tags[Tag.pool] = design.pool
-            claimFile.tags[Tag.role] = design.role.rawValue
-            claimFile.tags[Tag.podCIDR] = "\(design.podCIDR)"
+            claimFile.tags[Tag.pool] = definition.pool
+            claimFile.tags[Tag.role] = definition.role.rawValue
+            claimFile.tags[Tag.podCIDR] = "\(definition.podCIDR)"
             survey.claimFile = claimFile
         }
         if survey.claimFile.map({ isControlPlane($0, at: host) }) != true {
@@ -33,14 +33,14 @@ struct HostTrust {
 
     /// Without the state's word, both the spec and the claim file must agree, because the spec may be ahead of the host.
     func isControlPlane(_ claimFile: HostClaimFile, at host: IPv4Address) -> Bool {
-        if let member = member(claimFile, at: host) { return member.design.role == .controlPlane }
+        if let member = member(claimFile, at: host) { return member.definition.role == .controlPlane }
         return claimFile.role == .controlPlane && inventory.controlPlane.contains(host)
     }
 
     /// Whether a worker's host reports that it is a control plane host. The state knows a host's role better than the spec does.
     func posesAsControlPlane(_ claimFile: HostClaimFile, at host: IPv4Address) -> Bool {
         guard claimFile.role == .controlPlane, !isControlPlane(claimFile, at: host) else { return false }
-        return inventory.cluster == nil || members.values.contains { $0.host.address == host && $0.design.role == .worker }
+        return inventory.cluster == nil || members.values.contains { $0.host.address == host && $0.definition.role == .worker }
     }
 
     private func member(_ claimFile: HostClaimFile, at host: IPv4Address) -> HostInventory.Member? {

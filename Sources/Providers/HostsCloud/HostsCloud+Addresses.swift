@@ -10,7 +10,7 @@ extension HostsCloud {
                 // The claim file is world-readable, so no sudo password has to be sent to an unidentified host.
                 let answer = try await logins.run("cat \(HostClaimFile.path)", on: line, withOneOf: keys, timeout: Self.responseTimeout)
                 guard answer.exitStatus == 0, let claimFile = try HostSurvey("receipt \(answer.text)").claimFile else { return nil }
-                return members.first { cluster.token(of: $0.design.name) == claimFile.token }?.hostKey.map { (line.address, $0) }
+                return members.first { cluster.token(of: $0.definition.name) == claimFile.token }?.hostKey.map { (line.address, $0) }
             } catch is SlipwayError {
                 // Treat it as a new host, whose checks will report the problem.
                 return nil
@@ -25,11 +25,11 @@ extension HostsCloud {
     /// Returns the problems with a machine's cluster address.
     func addressFindings(of member: HostInventory.Member, in spec: ClusterSpec) -> [HostReport.Finding] {
         guard let survey = try? surveys[member.host.address]?.get(), let claimFile = survey.claimFile,
-            claimFile.machine == member.design.name,
+            claimFile.machine == member.definition.name,
             claimFile.cluster == inventory.cluster, let line = inventory.listed[member.host.address]
         else { return [] }
         let address = claimFile.address
-        let isChanged = member.design.host.map { $0.clusterAddress != line.clusterAddress } ?? false
+        let isChanged = member.definition.host.map { $0.clusterAddress != line.clusterAddress } ?? false
         let isMissing = !survey.addresses.isEmpty && !survey.addresses.contains(address)
         guard isChanged || isMissing else { return survey.dynamicAddresses.contains(address) ? [.dynamic(address)] : [] }
         let cause =
@@ -60,7 +60,7 @@ extension HostsCloud {
     }
 
     func isOnlyControlPlane(_ member: HostInventory.Member) -> Bool {
-        member.design.role == .controlPlane && members.values.count { $0.design.role == .controlPlane && $0.address != nil } == 1
+        member.definition.role == .controlPlane && members.values.count { $0.definition.role == .controlPlane && $0.address != nil } == 1
     }
 }
 

@@ -9,26 +9,29 @@ extension HostsCloud {
     /// Claims the machine's host, or resumes an interrupted claim.
     /// - Throws: `.refused` if the host has another owner or can't be a node.
     public func createMachine(_ request: MachineRequest) async throws -> MachineRecord {
-        let design = request.design
-        guard let line = design.host else { throw SlipwayError(.bug, doing: "claiming a host", cause: "\(design.name) has no host") }
+        let definition = request.definition
+        guard let line = definition.host else {
+            throw SlipwayError(.bug, doing: "claiming a host", cause: "\(definition.name) has no host")
+        }
         let host = inventory.listed[line.address] ?? line
         runningClaims += 1
         defer { runningClaims -= 1 }
         try await survey([host])
         let found = try (surveys[host.address] ?? .success(HostSurvey(""))).get()
         let claimFile =
-            if let own = claimFile(on: host, of: design.name, in: request.cluster) { own } else {
+            if let own = claimFile(on: host, of: definition.name, in: request.cluster) { own } else {
                 try await newClaimFile(for: request, on: host, found)
             }
         let tags = initialTags(for: request)
-        let release = HostRelease(design, of: request.cluster, network: inventory.network)
+        let release = HostRelease(definition, of: request.cluster, network: inventory.network)
         let values = [
             ("RECEIPT", try claimFile.line), ("TAGS", try tags.line),
-            ("MISSING", inventory.toolsCheck(request.toolsCheck, for: design.role)), ("ENCRYPTION", inventory.usesWireGuard ? "yes" : ""),
+            ("MISSING", inventory.toolsCheck(request.toolsCheck, for: definition.role)),
+            ("ENCRYPTION", inventory.usesWireGuard ? "yes" : ""),
             ("CLEANER", release.script),
         ]
         let result = try await attempt(
-            HostTemplates.claimScript, on: host, token: claimFile.token, NodeFootprint(design.role).environment + values,
+            HostTemplates.claimScript, on: host, token: claimFile.token, NodeFootprint(definition.role).environment + values,
             timeout: Self.claimTimeout)
         if result.exitStatus == 77, let other = try HostSurvey("receipt \(result.text)").claimFile {
             throw HostReport.Finding.owned(other).refusal(of: host)
@@ -40,9 +43,9 @@ extension HostsCloud {
             survey.wireGuardKey = HostLines(result.text).first("wireguard-key").flatMap(WireGuardKey.init)
         }
         trackMark(of: release, on: host)
-        if members[design.name]?.address == nil || found.claimFile == nil { newMembers.insert(design.name) }
-        members[design.name] = HostInventory.Member(
-            design: design, host: host, address: claimFile.address, hostKey: claimFile.tags[Tag.hostKey])
+        if members[definition.name]?.address == nil || found.claimFile == nil { newMembers.insert(definition.name) }
+        members[definition.name] = HostInventory.Member(
+            definition: definition, host: host, address: claimFile.address, hostKey: claimFile.tags[Tag.hostKey])
         isPublished = false
         return MachineRecord(claimFile, at: host.address, isStopped: false)
     }
@@ -68,7 +71,7 @@ extension HostsCloud {
         let host = member.host
         try await run(
             "lock_ours\nstop_node\nput \"$kept/stopped\" 644 yes", on: host, token: cluster.token(of: name),
-            NodeFootprint(member.design.role).environment, doing: "stopping it",
+            NodeFootprint(member.definition.role).environment, doing: "stopping it",
             timeout: .seconds(280))
         amendSurvey(of: host) { $0.isStopped = true }
     }

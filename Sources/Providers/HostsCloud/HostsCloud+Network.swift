@@ -32,7 +32,7 @@ extension HostsCloud {
     }
 
     public func deleteRoute(_ cluster: ClusterIdentity, podCIDR: IPv4CIDR) async throws {
-        unrouted.formUnion(members.values.filter { $0.design.podCIDR == podCIDR }.map(\.design.name))
+        unrouted.formUnion(members.values.filter { $0.definition.podCIDR == podCIDR }.map(\.definition.name))
         isPublished = false
         try await publish(cluster)
     }
@@ -45,7 +45,7 @@ extension HostsCloud {
 
     // MARK: The table
 
-    var routed: [HostInventory.Member] { members.values.filter { $0.address != nil && !unrouted.contains($0.design.name) } }
+    var routed: [HostInventory.Member] { members.values.filter { $0.address != nil && !unrouted.contains($0.definition.name) } }
 
     func table(of cluster: ClusterIdentity) -> PeerTable {
         PeerTable(routed, keys: inventory.usesWireGuard ? wireGuardKeys(in: cluster) : [:], of: cluster, inventory: inventory)
@@ -54,7 +54,7 @@ extension HostsCloud {
     /// Returns the members' public keys by machine name, and reports those that are refused.
     private func wireGuardKeys(in cluster: ClusterIdentity) -> [String: WireGuardKey] {
         let responses = members.compactMapValues { member -> HostSurvey? in
-            claimFile(on: member.host, of: member.design.name, in: cluster).flatMap { _ in try? surveys[member.host.address]?.get() }
+            claimFile(on: member.host, of: member.definition.name, in: cluster).flatMap { _ in try? surveys[member.host.address]?.get() }
         }
         let keys = PeerKeys(routed, surveys: responses, new: newMembers, inventory: inventory)
         for refusal in keys.refusals.sorted() { warnOnce(refusal) }
@@ -65,10 +65,10 @@ extension HostsCloud {
     /// - Returns: each host with its damage, which is empty if the table is outdated.
     private func outdatedHosts(_ table: PeerTable, in cluster: ClusterIdentity) -> [(member: HostInventory.Member, damage: [String])] {
         // Only the control plane records the keys of silent hosts. A table without them would cut off hosts that may just be slow.
-        let recordKeepers = inventory.usesWireGuard ? routed.filter { $0.design.role == .controlPlane } : []
+        let recordKeepers = inventory.usesWireGuard ? routed.filter { $0.definition.role == .controlPlane } : []
         guard recordKeepers.isEmpty || recordKeepers.contains(where: { (try? surveys[$0.host.address]?.get()) != nil }) else { return [] }
         return routed.compactMap { member in
-            guard claimFile(on: member.host, of: member.design.name, in: cluster) != nil,
+            guard claimFile(on: member.host, of: member.definition.name, in: cluster) != nil,
                 let survey = try? surveys[member.host.address]?.get()
             else { return nil }
             guard survey.peersDigest == table.digest(for: member) else { return (member, []) }
@@ -111,7 +111,7 @@ extension HostsCloud {
                     try await self.send(table, to: member, in: cluster)
                 } catch let error as SlipwayError {
                     // One full disk must not block every plan. Validation keeps reporting the host.
-                    self.say("\(member.design.name) keeps an old table of peers until the next update: \(error.cause)")
+                    self.say("\(member.definition.name) keeps an old table of peers until the next update: \(error.cause)")
                 }
             }
         } catch {
@@ -121,12 +121,12 @@ extension HostsCloud {
     }
 
     private func send(_ table: PeerTable, to member: HostInventory.Member, in cluster: ClusterIdentity) async throws {
-        let token = cluster.token(of: member.design.name)
+        let token = cluster.token(of: member.definition.name)
         amendSurvey(of: member.host) { survey in
             survey.peersDigest = nil
             survey.installation = nil
         }
-        let timeout: Duration = inventory.networkTools(for: member.design.role).isEmpty ? .seconds(60) : Self.claimTimeout
+        let timeout: Duration = inventory.networkTools(for: member.definition.role).isEmpty ? .seconds(60) : Self.claimTimeout
         try await run(table.script(for: member), on: member.host, token: token, doing: "installing the table of peers", timeout: timeout)
         amendSurvey(of: member.host) { $0.peersDigest = table.digest(for: member) }
     }

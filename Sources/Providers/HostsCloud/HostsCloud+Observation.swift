@@ -144,7 +144,7 @@ extension HostsCloud {
         var records = try trust.machines(of: cluster, in: surveys.compactMapValues { try? $0.get() })
         let silent = unreachableHosts
         for member in members.values where silent[member.host.address] != nil {
-            records[member.design.name] = record(ofSilent: member, in: cluster)
+            records[member.definition.name] = record(ofSilent: member, in: cluster)
         }
         for name in removed.keys { records[name] = nil }
         var observation = CloudObservation()
@@ -157,7 +157,7 @@ extension HostsCloud {
         observation.network = CloudObservation.Network(
             record: network(of: cluster), isUp: true, tags: tags, parts: [HostsCloudSpec.peersPart: peers])
         observation.machines = machines
-        observation.routes = Dictionary(routed.map { ("\($0.design.podCIDR)", $0.design.name) }, uniquingKeysWith: max)
+        observation.routes = Dictionary(routed.map { ("\($0.definition.podCIDR)", $0.definition.name) }, uniquingKeysWith: max)
         observation.endpointMachines = machines.filter { $0.role == .controlPlane }.map(\.name)
         return observation
     }
@@ -178,10 +178,11 @@ extension HostsCloud {
     /// Returns the record of an unreachable machine. It counts as lost only once the user removes its host from the spec. Even then a
     /// worker is drained, because its pods may still be running.
     private func record(ofSilent member: HostInventory.Member, in cluster: ClusterIdentity) -> MachineRecord? {
-        let design = member.design
-        guard let address = member.address, design.role == .worker || !isAbandoned(member.host) else { return nil }
+        let definition = member.definition
+        guard let address = member.address, definition.role == .worker || !isAbandoned(member.host) else { return nil }
         let claimFile = HostClaimFile(
-            cluster: cluster, machine: design.name, token: "", role: design.role, zone: design.zone, address: address, since: "", tags: [:])
+            cluster: cluster, machine: definition.name, token: "", role: definition.role, zone: definition.zone, address: address,
+            since: "", tags: [:])
         var record = MachineRecord(claimFile, at: member.host.address, isStopped: false)
         record.isSilent = true
         return record

@@ -21,7 +21,7 @@ extension HostsCloud: HostChecking {
             let counts = [(MachineRole.controlPlanePool, spec.spec.controlPlane.count)] + spec.spec.pools.map { ($0.name, $0.count) }
             return try await requireUsable(of: counts.flatMap { (spec.spec.hosts(of: $0) ?? []).prefix($1) }, in: spec)
         }
-        let claimed = members.values.filter { $0.address != nil }.sorted { $0.design.name < $1.design.name }
+        let claimed = members.values.filter { $0.address != nil }.sorted { $0.definition.name < $1.definition.name }
         // A removed host that has come back may hold the floating address.
         try await survey(Array(allHosts.values))
         preflighted = (hosts: Set(allHosts.keys), until: ContinuousClock.now + Self.responseTimeout)
@@ -43,11 +43,11 @@ extension HostsCloud: HostChecking {
             }
         }
         try await checkMoves(of: claimed, in: spec.spec)
-        let controlPlane = claimed.filter { $0.design.role == .controlPlane && silent[$0.host.address] == nil }.map(\.host)
+        let controlPlane = claimed.filter { $0.definition.role == .controlPlane && silent[$0.host.address] == nil }.map(\.host)
         try await requireForwarding(on: controlPlane)
         if let host = controlPlane.first { try await requireAccessToAPI(on: host) }
         // A worker that is to join the control plane is wiped before it is checked as a new host.
-        let promoted = claimed.filter { $0.design.role == .worker && inventory.controlPlane.contains($0.host.address) }.map(\.host)
+        let promoted = claimed.filter { $0.definition.role == .worker && inventory.controlPlane.contains($0.host.address) }.map(\.host)
         try await requireFloatingAddress(on: controlPlane + promoted.filter { silent[$0.address] == nil })
     }
 
@@ -60,7 +60,7 @@ extension HostsCloud: HostChecking {
     private func checkMoves(of claimed: [HostInventory.Member], in spec: ClusterSpec) async throws {
         let pools = Dictionary(spec.poolNames.map { ($0, PoolHosts($0, of: spec)) }, uniquingKeysWith: { first, _ in first })
         let controlPlane = Set((spec.controlPlane.hosts ?? []).map(\.address))
-        for member in claimed where pools[member.design.pool]??.lists(member.design) != true {
+        for member in claimed where pools[member.definition.pool]??.lists(member.definition) != true {
             guard let host = inventory.listed[member.host.address], let survey = try? surveys[host.address]?.get() else { continue }
             let rules = HostRules(
                 host: host, role: controlPlane.contains(host.address) ? .controlPlane : .worker, inventory: inventory,
@@ -265,7 +265,7 @@ extension HostsCloud: HostChecking {
     var memberPeers: [ReachProbe.Peer] {
         guard let cluster = inventory.cluster else { return [] }
         return members.values.compactMap { member -> ReachProbe.Peer? in
-            guard let claimFile = self.claimFile(on: member.host, of: member.design.name, in: cluster) else { return nil }
+            guard let claimFile = self.claimFile(on: member.host, of: member.definition.name, in: cluster) else { return nil }
             let addresses = (try? surveys[member.host.address]?.get().addresses) ?? []
             guard addresses.isEmpty || addresses.contains(claimFile.address) else { return nil }
             return ReachProbe.Peer(host: member.host, address: claimFile.address, role: claimFile.role, isNew: false)
@@ -277,9 +277,9 @@ extension HostsCloud: HostChecking {
         if let index = lines.firstIndex(where: { $0.host.address == host.address }) {
             lines[index].report.findings += findings
         } else {
-            let design = members.values.first { $0.host.address == host.address }?.design
-            let report = HostReport.Host(address: host.address, pool: design?.pool ?? "", findings: findings)
-            lines.append(Line(host: host, role: design?.role ?? .worker, report: report))
+            let definition = members.values.first { $0.host.address == host.address }?.definition
+            let report = HostReport.Host(address: host.address, pool: definition?.pool ?? "", findings: findings)
+            lines.append(Line(host: host, role: definition?.role ?? .worker, report: report))
         }
     }
 }

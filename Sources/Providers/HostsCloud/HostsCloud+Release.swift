@@ -15,7 +15,7 @@ extension HostsCloud: ExistingHostService {
             if let claimFile = claimFile(on: host, of: name, in: cluster) {
                 try await release(host, HostRelease(claimFile, network: inventory.network))
             } else if let member = members[name], hasData(of: name, in: cluster, on: host) {
-                try await release(host, HostRelease(member.design, of: cluster, network: inventory.network))
+                try await release(host, HostRelease(member.definition, of: cluster, network: inventory.network))
             } else if members[name]?.address != nil {
                 reportWiped(host, formerly: name, in: cluster)
             }
@@ -37,10 +37,10 @@ extension HostsCloud: ExistingHostService {
     public func markHosts(of cluster: ClusterIdentity) async throws {
         try await surveyOnce()
         let unmarked = members.values.compactMap { member -> (host: HostSpec, release: HostRelease)? in
-            guard member.address != nil, claimFile(on: member.host, of: member.design.name, in: cluster) != nil,
+            guard member.address != nil, claimFile(on: member.host, of: member.definition.name, in: cluster) != nil,
                 let survey = try? surveys[member.host.address]?.get()
             else { return nil }
-            let release = HostRelease(member.design, of: cluster, network: inventory.network)
+            let release = HostRelease(member.definition, of: cluster, network: inventory.network)
             let isCurrent = survey.mark == release.token && survey.cleanerChecksum == PeerTable.checksum(of: release.script)
             return isCurrent ? nil : (member.host, release)
         }
@@ -64,14 +64,14 @@ extension HostsCloud: ExistingHostService {
 
     /// Cleans a host that was removed while it didn't respond.
     private func clean(_ former: HostInventory.Member, in cluster: ClusterIdentity) async throws {
-        let name = former.design.name
+        let name = former.definition.name
         let host = currentHost(of: former, in: cluster)
         try await survey([host])
         let advice: Advice = "to go on without it: \(slipway: "clean host \(cluster.name) \(former.host.address) --forget --yes")"
         do {
             _ = try surveys[host.address]?.get()
             if hasData(of: name, in: cluster, on: host) {
-                try await release(host, HostRelease(former.design, of: cluster, network: inventory.network))
+                try await release(host, HostRelease(former.definition, of: cluster, network: inventory.network))
             } else if host.hostKey == former.host.hostKey {
                 say("\(host.address) is clean already")
             } else {
@@ -117,7 +117,7 @@ extension HostsCloud: ExistingHostService {
 
     /// Returns where a removed host is now. The spec may list it again, with a new address or a new host key.
     private func currentHost(of former: HostInventory.Member, in cluster: ClusterIdentity) -> HostSpec {
-        let moved = inventory.listed.values.first { hasData(of: former.design.name, in: cluster, on: $0) }
+        let moved = inventory.listed.values.first { hasData(of: former.definition.name, in: cluster, on: $0) }
         return moved ?? inventory.listed[former.host.address] ?? former.host
     }
 

@@ -22,9 +22,9 @@ struct PeerTable: Sendable {
     init(_ members: [HostInventory.Member], keys: [String: WireGuardKey] = [:], of cluster: ClusterIdentity, inventory: HostInventory) {
         self.cluster = cluster
         self.inventory = inventory
-        let text = members.sorted { $0.design.podCIDR.base < $1.design.podCIDR.base }.compactMap { member in
-            let key = keys[member.design.name].map { " \($0.base64)" } ?? ""
-            return member.address.map { "\(member.design.podCIDR) \($0) \(member.design.role.rawValue)\(key)" }
+        let text = members.sorted { $0.definition.podCIDR.base < $1.definition.podCIDR.base }.compactMap { member in
+            let key = keys[member.definition.name].map { " \($0.base64)" } ?? ""
+            return member.address.map { "\(member.definition.podCIDR) \($0) \(member.definition.role.rawValue)\(key)" }
         }.joined(separator: "\n")
         var files: [File] = [(Self.tablePath, "644", text)]
         if inventory.closesPorts { files.append((HostFirewall.membersPath, "644", HostFirewall.addresses(of: members))) }
@@ -53,11 +53,11 @@ struct PeerTable: Sendable {
 
     private func settings(of member: HostInventory.Member) -> String {
         let tunnel = inventory.settings.tunnel
-        let metrics = inventory.metricsPorts[member.design.role].map { "\nMETRICS_PORTS=\($0.map(String.init).joined(separator: ","))" }
+        let metrics = inventory.metricsPorts[member.definition.role].map { "\nMETRICS_PORTS=\($0.map(String.init).joined(separator: ","))" }
         return """
             PEERS=\(Self.tablePath)
             ADDRESS=\(member.address.map { "\($0)" } ?? "")
-            RANGE=\(member.design.podCIDR)
+            RANGE=\(member.definition.podCIDR)
             POD_CIDR=\(inventory.network.podCIDR)
             TUNNEL_ID=\(Int(cluster.uid.prefix(6), radix: 16) ?? 0)
             TUNNEL_PORT=\(tunnel.port)
@@ -72,13 +72,13 @@ struct PeerTable: Sendable {
     }
 
     private func firewallFiles(of member: HostInventory.Member) -> [File] {
-        HostFirewall(on: member.design.role, inventory: inventory)?.files ?? []
+        HostFirewall(on: member.definition.role, inventory: inventory)?.files ?? []
     }
 
     /// Returns the member's files, except the lists and those of the floating address.
     private func files(of member: HostInventory.Member) -> [File] {
         [(Self.settingsPath, "644", settings(of: member)), Self.kernelSettings] + firewallFiles(of: member)
-            + (inventory.network.connectsPods ? Self.tunnelFiles : []) + (member.design.role == .worker ? Self.proxyFiles : [])
+            + (inventory.network.connectsPods ? Self.tunnelFiles : []) + (member.definition.role == .worker ? Self.proxyFiles : [])
     }
 
     /// Returns the units that are always active. Each starts a service when it is needed.
@@ -107,7 +107,7 @@ struct PeerTable: Sendable {
         if let floating = FloatingAddress(on: member, of: cluster, inventory: inventory) {
             // Its script leaves a running unit alone, even one that was disabled or whose file it just put back.
             lines += [floating.script, FloatingAddress.reinstallScript, "systemctl enable --quiet \(FloatingAddress.unit)"]
-        } else if member.design.role == .controlPlane {
+        } else if member.definition.role == .controlPlane {
             lines.append(FloatingAddress.removalScript)
         }
         lines.append("put \"$kept/digest\" 644 \(digest(for: member))")

@@ -10,10 +10,10 @@ import Testing
         for _ in 0..<500 {
             let ordinal = Int.random(in: 1...100, using: &generator)
             let entry = [MachineRole.worker, .controlPlane, .bastion, nil].randomElement(using: &generator)?.map { role in
-                let design = DesiredMachine(
+                let definition = DesiredMachine(
                     name: "m-\(ordinal)", pool: "p", zone: "a", role: role, ordinal: ordinal, instanceType: "t",
                     podCIDR: Fixtures.cidr("10.0.\(ordinal).0/24"))
-                return MachineEntry(design, make: nil, token: "t", hostKeyFingerprint: nil)
+                return MachineEntry(definition, make: nil, token: "t", hostKeyFingerprint: nil)
             }
             (table["m-\(ordinal)"], model["m-\(ordinal)"]) = (entry, entry)
             #expect(table.controlPlane == model.values.filter { $0.role == .controlPlane }.sorted { $0.name < $1.name })

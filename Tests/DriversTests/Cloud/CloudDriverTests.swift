@@ -7,7 +7,7 @@ import Testing
 @testable import Drivers
 
 @Suite struct CloudDriverTests {
-    private let design = DesiredMachine(
+    private let definition = DesiredMachine(
         name: "demo-nodes-a-3", pool: "nodes", zone: "local-a", role: .worker, ordinal: 3, instanceType: "local.small",
         podCIDR: Fixtures.cidr("10.244.7.0/24"))
 
@@ -35,7 +35,7 @@ import Testing
             }
         }
         let outcome = try await driver(cloud).perform(
-            Sample.step(.machine, design.name, .cloud(.createMachine(design: design))), in: harness.context)
+            Sample.step(.machine, definition.name, .cloud(.createMachine(definition: definition))), in: harness.context)
         #expect(outcome == .changed)
         #expect(
             harness.log.all == [
@@ -50,13 +50,13 @@ import Testing
             request.tags == [
                 Tag.cluster: "demo", Tag.clusterUID: "0011aabb", Tag.store: "file:///store", Tag.pool: "nodes", Tag.role: "worker",
                 Tag.token: "0011aabb-demo-nodes-a-3", Tag.podCIDR: "10.244.7.0/24",
-                Tag.hostKey: secrets.hostKey(for: design.name).fingerprint,
+                Tag.hostKey: secrets.hostKey(for: definition.name).fingerprint,
             ])
         #expect(request.wantedFiles.keys.sorted() == ["/opt/slipway/bin/kube-proxy", "/opt/slipway/bin/kubelet"])
         #expect(request.wantedFiles["/opt/slipway/bin/kubelet"]?.sha256 == FakeAssets.digest("1.20.2/kubelet"))
         #expect(request.markerFiles == ["/opt/slipway/bin/.version": "1.20.2\n"])
         #expect(request.authorizedKeys == [secrets.sshKey.authorizedKey(comment: "slipway-demo")])
-        let entry = try #require(harness.state.machines[design.name])
+        let entry = try #require(harness.state.machines[definition.name])
         #expect(entry.providerID == "local:///demo-nodes-a-3" && entry.address == Fixtures.address("100.96.8.77"))
         #expect(entry.hostKeyFingerprint == request.tags[Tag.hostKey])
     }
@@ -70,7 +70,8 @@ import Testing
         }
         let source = FakeAssets(versions: [Fixtures.version], isPublic: true)
         let driver = CloudDriver(cloud: cloud, secretsCache: try Sample.secretsCache(), assets: { _, _ in source }, store: "file:///store")
-        _ = try await driver.perform(Sample.step(.machine, design.name, .cloud(.createMachine(design: design))), in: harness.context)
+        _ = try await driver.perform(
+            Sample.step(.machine, definition.name, .cloud(.createMachine(definition: definition))), in: harness.context)
         #expect(source.log.all == [])
     }
 
@@ -86,7 +87,8 @@ import Testing
                 return record(request.name)
             }
         }
-        _ = try await driver(cloud).perform(Sample.step(.machine, design.name, .cloud(.createMachine(design: design))), in: harness.context)
+        _ = try await driver(cloud).perform(
+            Sample.step(.machine, definition.name, .cloud(.createMachine(definition: definition))), in: harness.context)
         #expect(keys.withLock { $0.last } == "ssh-ed25519 AAAA me")
         #expect(keys.withLock { $0.count } == 2)
     }
@@ -108,7 +110,7 @@ import Testing
         let new = DesiredMachine(
             name: "demo-\(machine.pool)-a-2", pool: machine.pool, zone: "local-a", role: role, ordinal: 2, instanceType: "local.small",
             podCIDR: Fixtures.cidr("10.244.7.0/24"))
-        _ = try await driver(cloud).perform(Sample.step(.machine, new.name, .cloud(.createMachine(design: new))), in: harness.context)
+        _ = try await driver(cloud).perform(Sample.step(.machine, new.name, .cloud(.createMachine(definition: new))), in: harness.context)
 
         let hosts = FakeHosts()
         hosts.on("conntrack")
@@ -129,9 +131,9 @@ import Testing
         }
         try await expectError(.unreachable) {
             _ = try await driver(cloud).perform(
-                Sample.step(.machine, design.name, .cloud(.createMachine(design: design))), in: harness.context)
+                Sample.step(.machine, definition.name, .cloud(.createMachine(definition: definition))), in: harness.context)
         }
-        let entry = try #require(harness.state.machines[design.name])
+        let entry = try #require(harness.state.machines[definition.name])
         #expect(entry.providerID == nil && entry.token == "0011aabb-demo-nodes-a-3")
         #expect(harness.state.highWater["nodes"] == 3)
     }
@@ -140,7 +142,7 @@ import Testing
         let harness = StepHarness(Fixtures.state([]))
         try await expectError(.failed) {
             _ = try await driver(FakeCloud(log: harness.log), secretsCache: Sample.emptySecrets).perform(
-                Sample.step(.machine, design.name, .cloud(.createMachine(design: design))), in: harness.context)
+                Sample.step(.machine, definition.name, .cloud(.createMachine(definition: definition))), in: harness.context)
         }
         #expect(harness.log.all.isEmpty)
     }
@@ -161,8 +163,9 @@ import Testing
             cloud: cloud, secretsCache: try Sample.secretsCache(), assets: { _, _ in FakeAssets(versions: [Fixtures.version]) },
             store: "file:///srv/slipway", machines: desiredMachines)
         for index in [1, 2, 0] {
-            let design = desiredMachines[index]
-            _ = try await driver.perform(Sample.step(.machine, design.name, .cloud(.createMachine(design: design))), in: harness.context)
+            let definition = desiredMachines[index]
+            _ = try await driver.perform(
+                Sample.step(.machine, definition.name, .cloud(.createMachine(definition: definition))), in: harness.context)
         }
         #expect(
             harness.log.all("record machineIntended") == desiredMachines.map { "record machineIntended \($0.name)" }, "each once, in order")
@@ -185,11 +188,11 @@ import Testing
         try await withThrowingTaskGroup(of: Void.self) { group in
             for ordinal in 1...12 {
                 group.addTask {
-                    let design = DesiredMachine(
+                    let definition = DesiredMachine(
                         name: "demo-nodes-a-\(ordinal)", pool: "nodes", zone: "local-a", role: .worker, ordinal: ordinal,
                         instanceType: "local.small", podCIDR: Fixtures.cidr("10.244.\(ordinal).0/24"))
                     _ = try await driver.perform(
-                        Sample.step(.machine, design.name, .cloud(.createMachine(design: design))), in: harness.context)
+                        Sample.step(.machine, definition.name, .cloud(.createMachine(definition: definition))), in: harness.context)
                 }
             }
             try await group.waitForAll()

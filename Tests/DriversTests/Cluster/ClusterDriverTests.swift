@@ -9,10 +9,10 @@ import Testing
 @testable import Drivers
 
 @Suite struct ClusterDriverTests {
-    private static let design = DesiredNode(
+    private static let definition = DesiredNode(
         podCIDR: Fixtures.machine(.worker).podCIDR, labels: ["slipway.dev/pool": "nodes"],
         taints: [Taint(key: "dedicated", value: "gpu", effect: .noSchedule)])
-    private let step = Sample.step(.node, Sample.worker, .cluster(.admitNode(design: design)))
+    private let step = Sample.step(.node, Sample.worker, .cluster(.admitNode(definition: definition)))
 
     /// In-memory nodes that accept patches.
     private final class Nodes: Sendable {
@@ -114,8 +114,8 @@ import Testing
         let seen = states.withLock { $0 }
         #expect(seen.count == 2)
         #expect(seen[0].podCIDR == "10.244.21.0/24" && seen[0].labels == ["slipway.dev/pool": "nodes"])
-        #expect(Set(seen[0].taints) == [DesiredNode.startupTaint, ClusterDriverTests.design.taints[0]])
-        #expect(seen[1].taints == ClusterDriverTests.design.taints)
+        #expect(Set(seen[0].taints) == [DesiredNode.startupTaint, ClusterDriverTests.definition.taints[0]])
+        #expect(seen[1].taints == ClusterDriverTests.definition.taints)
         let calls = scenario.harness.log.all.filter { $0 != "api.nodes" }
         #expect(
             calls == [
@@ -171,7 +171,7 @@ import Testing
             }
         }
         _ = try await driver.perform(step, in: scenario.harness.context)
-        #expect(scenario.nodes.worker?.taints == ClusterDriverTests.design.taints)
+        #expect(scenario.nodes.worker?.taints == ClusterDriverTests.definition.taints)
         #expect((20...25).contains(scenario.harness.clock.now.timeIntervalSince(start)))
     }
 
@@ -242,7 +242,7 @@ import Testing
             scenario.harness.progress == [
                 "waiting for the node to register", "connection reset", "not ready yet: container runtime network not ready",
             ])
-        #expect(scenario.nodes.worker?.taints == ClusterDriverTests.design.taints)
+        #expect(scenario.nodes.worker?.taints == ClusterDriverTests.definition.taints)
     }
 
     @Test func patchIsRetriedAfterAConflict() async throws {
@@ -269,7 +269,7 @@ import Testing
         _ = try await driver.perform(step, in: scenario.harness.context)
         #expect(
             Set(scenario.nodes.worker?.taints ?? []) == [
-                ClusterDriverTests.design.taints[0], Taint(key: "node.kubernetes.io/not-ready", effect: .noExecute),
+                ClusterDriverTests.definition.taints[0], Taint(key: "node.kubernetes.io/not-ready", effect: .noExecute),
             ], "the foreign taint is kept, ours is added, and the startup taint is removed")
     }
 
@@ -302,8 +302,8 @@ import Testing
         let kept = CustomNodeMetadata(
             labels: ["disk": "ssd", "tier": "old"],
             taints: [Taint(key: "dedicated", value: "db", effect: .noSchedule), Taint(key: "gpu", effect: .noExecute)])
-        let design = DesiredNode(podCIDR: Fixtures.podCIDR, labels: ["tier": "new"], taints: [own], kept: kept)
-        let patch = try #require(NodePatch.design(design, on: NodeObservation(name: "a", podCIDR: "\(Fixtures.podCIDR)")))
+        let definition = DesiredNode(podCIDR: Fixtures.podCIDR, labels: ["tier": "new"], taints: [own], kept: kept)
+        let patch = try #require(NodePatch.definition(definition, on: NodeObservation(name: "a", podCIDR: "\(Fixtures.podCIDR)")))
         #expect(patch["metadata"]?["labels"] == ["tier": "new", "disk": "ssd"], "the spec takes precedence")
         #expect(patch["metadata"]?["annotations"]?[DesiredNode.labelsAnnotation] == "tier")
         #expect(
@@ -394,14 +394,14 @@ import Testing
 }
 
 @Suite struct NodePatchTests {
-    private let design = DesiredNode(
+    private let definition = DesiredNode(
         podCIDR: Fixtures.cidr("10.244.3.0/24"), labels: ["a": "1", "b": "2"], taints: [Taint(key: "k", value: "v", effect: .noExecute)])
 
     @Test func onlyDifferencesArePatched() {
         var node = NodeObservation(name: "n", labels: ["a": "1", "b": "other", "theirs": "x"], resourceVersion: "5")
         let recorded: JSONValue = ["slipway.dev/labels": "a,b", "slipway.dev/taints": "k=v:NoExecute"]
         #expect(
-            NodePatch.design(design, on: node) == [
+            NodePatch.definition(definition, on: node) == [
                 "metadata": ["labels": ["b": "2"], "annotations": recorded, "resourceVersion": "5"],
                 "spec": [
                     "podCIDR": "10.244.3.0/24", "podCIDRs": ["10.244.3.0/24"],
@@ -409,30 +409,30 @@ import Testing
                 ],
             ])
         node.labels["b"] = "2"
-        node.annotations = design.annotations
+        node.annotations = definition.annotations
         node.podCIDR = "10.244.3.0/24"
-        #expect(NodePatch.design(design, on: node)?["metadata"] == ["resourceVersion": "5"])
-        node.taints = design.taints
-        #expect(NodePatch.design(design, on: node) == nil)
+        #expect(NodePatch.definition(definition, on: node)?["metadata"] == ["resourceVersion": "5"])
+        node.taints = definition.taints
+        #expect(NodePatch.definition(definition, on: node) == nil)
     }
 
     /// The field is immutable once set. Patching it would fail forever and hide the real cause.
     @Test func existingPodRangeIsNeverPatched() {
         let node = NodeObservation(
-            name: "n", podCIDR: "10.244.9.0/24", labels: design.labels, annotations: design.annotations, taints: design.taints)
-        #expect(NodePatch.design(design, on: node) == nil)
+            name: "n", podCIDR: "10.244.9.0/24", labels: definition.labels, annotations: definition.annotations, taints: definition.taints)
+        #expect(NodePatch.definition(definition, on: node) == nil)
     }
 
     /// Labels and taints that were removed from the spec are removed from the node, unless Slipway didn't set them.
     @Test func staleManagedLabelsAndTaintsAreRemoved() {
         let old = DesiredNode(
-            podCIDR: design.podCIDR, labels: ["a": "1", "b": "2", "old": "x"],
-            taints: design.taints + [Taint(key: "old", effect: .noSchedule)])
+            podCIDR: definition.podCIDR, labels: ["a": "1", "b": "2", "old": "x"],
+            taints: definition.taints + [Taint(key: "old", effect: .noSchedule)])
         let theirs = Taint(key: "theirs", effect: .noSchedule)
         var node = NodeObservation(
             name: "n", podCIDR: "10.244.3.0/24", labels: old.labels.merging(["theirs": "x"]) { $1 }, annotations: old.annotations,
             taints: old.taints + [theirs], resourceVersion: "5")
-        let patch = NodePatch.design(design, on: node)
+        let patch = NodePatch.definition(definition, on: node)
         #expect(patch?["metadata"]?["labels"] == ["old": .null])
         #expect(patch?["metadata"]?["annotations"] == ["slipway.dev/labels": "a,b", "slipway.dev/taints": "k=v:NoExecute"])
         #expect(
@@ -440,7 +440,7 @@ import Testing
                 ["key": "k", "effect": "NoExecute", "value": "v"], ["key": "theirs", "effect": "NoSchedule"],
             ])
         node.annotations = [:]
-        #expect(NodePatch.design(design, on: node)?["spec"] == nil, "without the annotations their owner is unknown")
+        #expect(NodePatch.definition(definition, on: node)?["spec"] == nil, "without the annotations their owner is unknown")
     }
 
     /// If the API server was down, the plan can't see what a roll left behind. An admitted node must accept pods anyway.
@@ -478,8 +478,9 @@ import Testing
     @Test func foreignTaintsAreKept() {
         let theirs = Taint(key: "theirs", effect: .preferNoSchedule)
         let node = NodeObservation(
-            name: "n", podCIDR: "10.244.3.0/24", labels: design.labels, taints: [theirs, DesiredNode.startupTaint], resourceVersion: "5")
-        #expect(NodePatch.design(design, on: node)?["spec"]?["taints"]?.elements.count == 3)
+            name: "n", podCIDR: "10.244.3.0/24", labels: definition.labels, taints: [theirs, DesiredNode.startupTaint], resourceVersion: "5"
+        )
+        #expect(NodePatch.definition(definition, on: node)?["spec"]?["taints"]?.elements.count == 3)
         #expect(
             NodePatch.open(node) == [
                 "metadata": ["resourceVersion": "5"], "spec": ["taints": [["key": "theirs", "effect": "PreferNoSchedule"]]],

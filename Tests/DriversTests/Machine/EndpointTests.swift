@@ -159,7 +159,7 @@ import Testing
 
     @Test func everyControlPlaneHostIsAnAPIEndpoint() async throws {
         var machines = [1, 2, 3].map { Fixtures.machine(.controlPlane, $0) } + [Fixtures.machine(.worker)]
-        for index in machines.indices { machines[index].design.host = HostSpec(address: Fixtures.address("192.0.2.\(index + 1)")) }
+        for index in machines.indices { machines[index].definition.host = HostSpec(address: Fixtures.address("192.0.2.\(index + 1)")) }
         var state = Fixtures.state(machines)
         state.desired.spec.cloud = CloudSpec(provider: .hosts, hosts: HostsCloudSpec())
         let login = MachineLogin(hosts: Tunnels(), secretsCache: try Sample.secretsCache())

@@ -243,7 +243,7 @@ import Testing
             try await harness.watch(keeper, for: 570)
             harness.remove("demo-nodes-a-2")
             try await harness.runRound(keeper, times: 3, after: 30)
-            let replaced: [String] = try await harness.state().machines.values.compactMap { $0.design.replaces }
+            let replaced: [String] = try await harness.state().machines.values.compactMap { $0.definition.replaces }
             #expect(replaced.sorted() == [Harness.worker, "demo-nodes-a-2"], "\(keeper.status.detail)")
         }
     }

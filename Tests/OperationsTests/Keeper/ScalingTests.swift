@@ -42,7 +42,7 @@ import Testing
 
     /// Returns the workers' host numbers, oldest worker first.
     private func workerHosts(_ harness: Harness) async throws -> [Int] {
-        let desiredMachines: [DesiredMachine] = try await harness.state().machines.values.map(\.design)
+        let desiredMachines: [DesiredMachine] = try await harness.state().machines.values.map(\.definition)
         let workers = desiredMachines.filter { $0.role == .worker }.sorted { $0.ordinal < $1.ordinal }
         return workers.compactMap(\.host).map { Int($0.address.rawValue & 255) }
     }
@@ -56,7 +56,7 @@ import Testing
     }
 
     private func ordinals(_ harness: Harness) async throws -> [Int] {
-        try await harness.state().machines.values.filter { $0.design.role == .worker }.map { $0.design.ordinal }.sorted()
+        try await harness.state().machines.values.filter { $0.definition.role == .worker }.map { $0.definition.ordinal }.sorted()
     }
 
     private func ids(_ keeper: KeptCluster) throws -> [String] { try keeper.scaler.pool("nodes").instances.map(\.id) }

@@ -18,7 +18,7 @@ import Testing
         }
         var node = NodeObservation(name: "n", labels: labels)
         node.capacity = ComputeResources(milliCPUs: 2000, memoryMiB: 2048)
-        return KubeletAdmission(of: Fixtures.machine(.worker).design, in: spec).rejection(among: pods, on: node)?.pods.map(\.name)
+        return KubeletAdmission(of: Fixtures.machine(.worker).definition, in: spec).rejection(among: pods, on: node)?.pods.map(\.name)
     }
 
     @Test func newestPodsAreRejected() {

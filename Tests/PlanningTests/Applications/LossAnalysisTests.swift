@@ -28,8 +28,8 @@ import Testing
 
         private mutating func add(_ name: String, zone: String, role: MachineRole) {
             var entry = Fixtures.machine(role, seen.cluster.nodes.count + 1)
-            entry.design.name = name
-            entry.design.zone = zone
+            entry.definition.name = name
+            entry.definition.zone = zone
             state.apply(.machineIntended(entry))
             seen.cloud.machines.append(
                 MachineRecord(
@@ -37,7 +37,7 @@ import Testing
                     address: entry.address ?? Fixtures.address("100.96.8.9"), status: .running, tags: [:]))
             var node = NodeObservation(
                 name: name,
-                labels: [LossAnalysisTests.zoneKey: zone, LossAnalysisTests.hostKey: name, "slipway.dev/pool": entry.design.pool],
+                labels: [LossAnalysisTests.zoneKey: zone, LossAnalysisTests.hostKey: name, "slipway.dev/pool": entry.definition.pool],
                 taints: role == .worker ? [] : [Taint(key: "control-plane", effect: .noSchedule)],
                 conditions: [.init(type: "Ready", status: "True")])
             node.allocatable = ComputeResources(milliCPUs: 2000, memoryMiB: 1000)

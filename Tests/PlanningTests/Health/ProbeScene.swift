@@ -19,7 +19,7 @@ struct ProbeScene {
         probes.api?.leaseAges = [.scheduler: 1, .controllerManager: 1]
         for (index, name) in (["cp"] + (1...workers).map { "w\($0)" }).enumerated() {
             var entry = Fixtures.machine(index == 0 ? .controlPlane : .worker)
-            entry.design.name = name
+            entry.definition.name = name
             entry.address = IPv4Address(rawValue: 0x0A00_0001 + UInt32(index))
             state.apply(.machineIntended(entry))
             nodes.append(NodeObservation(name: name, conditions: [.init(type: "Ready", status: "True")]))

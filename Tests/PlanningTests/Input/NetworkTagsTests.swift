@@ -42,8 +42,8 @@ import Testing
             model.observation.cloud.machines[index].tags[Tag.podCIDR] = witness == "tag" ? "\(second.podCIDR)" : nil
         }
         if witness == "tag" { model.observation.cloud.routes["\(second.podCIDR)"] = nil }
-        let design = try #require(try model.plan().newMachines.first)
-        #expect(design.name == "demo-nodes-a-3" && design.podCIDR != second.podCIDR)
+        let definition = try #require(try model.plan().newMachines.first)
+        #expect(definition.name == "demo-nodes-a-3" && definition.podCIDR != second.podCIDR)
     }
 
     @Test func routeToAnotherRunningMachineIsNeverReplaced() throws {

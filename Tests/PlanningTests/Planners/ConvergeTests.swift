@@ -104,17 +104,17 @@ import Testing
     @Test func recordedIntentIsRetriedWithTheSameMachine() throws {
         var model = ModelCluster()
         for step in try model.plan().steps {
-            if case .cloud(.createMachine(let design)) = step.action {
+            if case .cloud(.createMachine(let definition)) = step.action {
                 model.state.apply(
                     .machineIntended(
                         MachineEntry(
-                            design, token: "token")))
+                            definition, token: "token")))
                 break
             }
             model.perform(step)
         }
         let created = try model.plan().steps.compactMap {
-            if case .cloud(.createMachine(let design)) = $0.action { design.name } else { nil }
+            if case .cloud(.createMachine(let definition)) = $0.action { definition.name } else { nil }
         }
         #expect(created == ["demo-control-plane-a-1", "demo-nodes-a-1"])
     }
@@ -133,7 +133,7 @@ import Testing
         model.state.highWater = [:]
         model.observation.cloud.network?.tags[Tag.highWaterPrefix + "nodes"] = "7"
         let created = try model.plan().steps.compactMap {
-            if case .cloud(.createMachine(let design)) = $0.action { design.name } else { nil }
+            if case .cloud(.createMachine(let definition)) = $0.action { definition.name } else { nil }
         }
         #expect(created == ["demo-nodes-a-8"])
     }

@@ -46,14 +46,16 @@ import Testing
     }
 
     private func claimedHosts(_ model: ModelCluster, by pool: String) -> [Int] {
-        let machines = model.state.machines.values.filter { $0.design.pool == pool }.sorted { $0.design.ordinal < $1.design.ordinal }
-        return machines.compactMap { $0.design.host }.map { Int($0.address.rawValue & 255) }
+        let machines = model.state.machines.values.filter { $0.definition.pool == pool }.sorted {
+            $0.definition.ordinal < $1.definition.ordinal
+        }
+        return machines.compactMap { $0.definition.host }.map { Int($0.address.rawValue & 255) }
     }
 
     private func machine(on number: Int, _ model: ModelCluster) throws -> DesiredMachine {
         let address = host(number).address
-        let found = model.state.machines.values.first { $0.design.host?.address == address }
-        return try #require(found).design
+        let found = model.state.machines.values.first { $0.definition.host?.address == address }
+        return try #require(found).definition
     }
 
     private func step(_ action: Action.Name, _ name: String? = nil, in plan: Plan) throws -> Step {

@@ -15,7 +15,7 @@ import Testing
         var model = ModelCluster(cluster)
         try model.converge()
         func line(_ role: MachineRole, at login: String) throws -> HostSpec {
-            let machine = try #require(model.state.machines.values.first { $0.design.role == role })
+            let machine = try #require(model.state.machines.values.first { $0.definition.role == role })
             return HostSpec(address: Fixtures.address(login), clusterAddress: machine.address)
         }
         cluster.spec.controlPlane.hosts = [try line(.controlPlane, at: "198.51.100.1")]

@@ -23,7 +23,7 @@ struct ModelCluster {
 
     static let content = DesiredContent(
         specDigests: { machines in machines.map { .success("digest-of-\($0.name)") } },
-        node: { design in DesiredNode(podCIDR: design.podCIDR, labels: ["slipway.dev/pool": design.pool], taints: []) },
+        node: { definition in DesiredNode(podCIDR: definition.podCIDR, labels: ["slipway.dev/pool": definition.pool], taints: []) },
         manifestsDigest: "manifests", recoveryDigest: "kit")
 
     var input: PlanningInput {
@@ -62,8 +62,8 @@ struct ModelCluster {
             let tags = observation.cloud.network?.tags ?? [:]
             observation.cloud.network = .init(
                 record: record, isUp: true, tags: tags, parts: (try? desired.spec.networkParts()) ?? nil)
-        case .cloud(.createMachine(let design)):
-            create(design)
+        case .cloud(.createMachine(let definition)):
+            create(definition)
         case .cloud(.startMachine):
             guard let index = observation.cloud.machines.firstIndex(where: { $0.name == name }) else { return }
             observation.cloud.machines[index].status = .running
@@ -121,12 +121,12 @@ struct ModelCluster {
         case .cluster(.applyAddon(let digest, _, _)):
             observation.cluster.addons = (observation.cluster.addons ?? [:]).merging([name: digest]) { $1 }
         case .cluster(.removeAddon): observation.cluster.addons?[name] = nil
-        case .cluster(.admitNode(let design)):
+        case .cluster(.admitNode(let definition)):
             // Admission clears the markers of a roll.
             observation.cluster.nodes.removeAll { $0.name == name }
             observation.cluster.nodes.append(
                 NodeObservation(
-                    name: name, providerID: state.machines[name]?.providerID, podCIDR: "\(design.podCIDR)", labels: design.labels,
+                    name: name, providerID: state.machines[name]?.providerID, podCIDR: "\(definition.podCIDR)", labels: definition.labels,
                     conditions: [.init(type: "Ready", status: "True")]))
         case .cloud(.stopMachine):
             guard let index = observation.cloud.machines.firstIndex(where: { $0.name == name }) else { return }
@@ -161,17 +161,17 @@ struct ModelCluster {
         change(&observation.cluster.nodes[index])
     }
 
-    private mutating func create(_ design: DesiredMachine) {
+    private mutating func create(_ definition: DesiredMachine) {
         let address = Fixtures.cidr("100.96.8.0/24").address(at: 11 + observation.cloud.machines.count) ?? Fixtures.address("100.96.8.250")
         let entry = MachineEntry(
-            design, make: desired.spec.cloud.settings.make, token: "token")
+            definition, make: desired.spec.cloud.settings.make, token: "token")
         state.apply(.machineIntended(entry))
-        state.apply(.machineMade(name: design.name, providerID: "local:///\(design.name)", address: address))
+        state.apply(.machineMade(name: definition.name, providerID: "local:///\(definition.name)", address: address))
         observation.cloud.machines.append(
             MachineRecord(
-                name: design.name, providerID: "local:///\(design.name)", zone: design.zone, role: design.role,
-                instanceType: design.instanceType, market: design.market, address: address, status: .running, tags: [:]))
-        observation.hosts[design.name] = .reached(HostFacts(specDigest: nil, services: [:]))
+                name: definition.name, providerID: "local:///\(definition.name)", zone: definition.zone, role: definition.role,
+                instanceType: definition.instanceType, market: definition.market, address: address, status: .running, tags: [:]))
+        observation.hosts[definition.name] = .reached(HostFacts(specDigest: nil, services: [:]))
     }
 
     mutating func change(_ machine: String, _ change: (inout HostFacts) -> Void) {

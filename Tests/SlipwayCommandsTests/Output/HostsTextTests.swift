@@ -32,10 +32,10 @@ import Testing
     }
 
     @Test func planNamesHostsAndDeletesNoDisks() {
-        var design = Fixtures.design(name: "one", zone: "a", role: .worker, instanceType: "host")
-        design.host = HostSpec(address: address)
+        var definition = Fixtures.definition(name: "one", zone: "a", role: .worker, instanceType: "host")
+        definition.host = HostSpec(address: address)
         let machine = Address(.machine, "one")
-        let claim = Step(machine, .cloud(.createMachine(design: design)), reason: Reason("machine"))
+        let claim = Step(machine, .cloud(.createMachine(definition: definition)), reason: Reason("machine"))
         let release = Step(machine, .cloud(.deleteMachine), reason: Reason("hosts"))
         let plan = Plan(intent: .update, cluster: Fixtures.state.identity, steps: [claim, release], givesHostsBack: true)
         #expect(StepText.text(claim, in: plan) == "one: worker, on 192.0.2.1, zone a, pods 10.244.1.0/24")

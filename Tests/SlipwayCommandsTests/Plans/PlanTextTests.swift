@@ -158,7 +158,7 @@ import Testing
                     Address(.manifests, "demo"), .cluster(.applyManifests(digest: "ffff")),
                     reason: Reason("roles and bindings", old: "0123456789ab", new: "ba9876543210")),
                 Step(
-                    Address(.node, name), .cluster(.admitNode(design: DesiredNode(podCIDR: Fixtures.podCIDR, labels: [:], taints: []))),
+                    Address(.node, name), .cluster(.admitNode(definition: DesiredNode(podCIDR: Fixtures.podCIDR, labels: [:], taints: []))),
                     reason: Reason("label slipway.dev/pool", old: "none", new: "nodes")),
                 Step(Address(.node, "demo-nodes-a-9"), .cluster(.deleteNode), reason: Reason("node", old: "without a machine")),
                 Step(
@@ -212,15 +212,15 @@ import Testing
 
     @Test func spotInstancesAreLabeled() {
         let machine = Fixtures.machine(.worker)
-        var design = DesiredMachine(
+        var definition = DesiredMachine(
             name: machine.name, pool: machine.pool, zone: machine.zone, role: machine.role, ordinal: 1, instanceType: "t3.medium",
             podCIDR: machine.podCIDR)
         func text() -> String {
-            let step = Step(Address(.machine, machine.name), .cloud(.createMachine(design: design)), reason: Reason("machine"))
+            let step = Step(Address(.machine, machine.name), .cloud(.createMachine(definition: definition)), reason: Reason("machine"))
             return StepText.text(step, in: Plan(intent: .update, cluster: Fixtures.state.identity, steps: [step]))
         }
         #expect(text().contains("worker, t3.medium, zone"))
-        design.market = .spot
+        definition.market = .spot
         #expect(text().contains("worker, t3.medium spot, zone"))
     }
 
@@ -239,12 +239,12 @@ import Testing
     /// Every action needs a description, a symbol and a section, and must not show its name from the code.
     @Test func everyActionHasADescription() {
         let machine = Fixtures.machine(.worker)
-        let design = DesiredMachine(
+        let definition = DesiredMachine(
             name: machine.name, pool: machine.pool, zone: machine.zone, role: machine.role, ordinal: 1, instanceType: "local.small",
             podCIDR: machine.podCIDR)
         let actions: [Action] = [
             .cloud(.ensureNetwork(cidr: nil, podCIDR: Fixtures.podCIDR, serviceCIDR: Fixtures.serviceCIDR)),
-            .cloud(.createMachine(design: design)),
+            .cloud(.createMachine(definition: definition)),
             .cloud(.startMachine), .cloud(.stopMachine), .cloud(.resizeMachine(instanceType: "local.medium")), .cloud(.deleteMachine),
             .cloud(.setRoute(podCIDR: machine.podCIDR, machine: machine.name)),
             .cloud(.deleteRoute(podCIDR: machine.podCIDR)),
@@ -259,7 +259,7 @@ import Testing
             .cluster(.applyManifests(digest: "f")), .cluster(.applyAddon(digest: "f")), .cluster(.removeAddon), .cluster(.spreadDNS),
             .cluster(.deleteKeptObjects), .cluster(.applyRelease(digest: "f", revision: 1, change: .upgrade)), .cluster(.disownRelease),
             .cluster(.uninstallRelease(revision: 1)),
-            .cluster(.admitNode(design: DesiredNode(podCIDR: machine.podCIDR, labels: [:], taints: []))), .cluster(.deleteNode),
+            .cluster(.admitNode(definition: DesiredNode(podCIDR: machine.podCIDR, labels: [:], taints: []))), .cluster(.deleteNode),
             .cloud(.publishIssuer(url: "https://a.example.com")), .record(.useIssuer(url: "https://a.example.com")),
             .cloud(.withdrawIssuers(providers: ["https://a.example.com"], stores: ["s3://tokens"])), .cloud(.replacePolicies),
             .record(.ensureSecrets), .record(.markEtcd(mark: .initialised(token: "t"))), .record(.markDeleting), .record(.forgetCluster),

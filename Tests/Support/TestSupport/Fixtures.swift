@@ -62,7 +62,7 @@ public enum Fixtures {
 
 extension Fixtures {
     /// Returns a desired machine with the fields that a cloud uses, and defaults for the rest.
-    public static func design(name: String, zone: String, role: MachineRole, instanceType: String) -> DesiredMachine {
+    public static func definition(name: String, zone: String, role: MachineRole, instanceType: String) -> DesiredMachine {
         DesiredMachine(
             name: name, pool: "nodes", zone: zone, role: role, ordinal: 1, instanceType: instanceType, podCIDR: cidr("10.244.1.0/24"))
     }

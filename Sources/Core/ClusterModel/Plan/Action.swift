@@ -139,7 +139,7 @@ public enum CloudAction: Codable, Sendable, Equatable {
     case ensureNetwork(cidr: IPv4CIDR?, podCIDR: IPv4CIDR, serviceCIDR: IPv4CIDR)
     /// Replaces the machines' policies from another release. `ensureNetwork` only adds to them, because add-ons may still need them.
     case replacePolicies
-    case createMachine(design: DesiredMachine)
+    case createMachine(definition: DesiredMachine)
     case startMachine
     /// Shuts the machine down gracefully and keeps its disk.
     case stopMachine
@@ -155,6 +155,10 @@ public enum CloudAction: Codable, Sendable, Equatable {
     case publishIssuer(url: String)
     /// Removes the identity providers of these issuers, and the documents in these bucket folders.
     case withdrawIssuers(providers: [String], stores: [String])
+
+    private enum CreateMachineCodingKeys: String, CodingKey {
+        case definition = "design"
+    }
 
     var name: Action.Name {
         switch self {
@@ -260,7 +264,7 @@ public enum ClusterAction: Codable, Sendable, Equatable {
     /// Moves one DNS pod if all of them share a node and another node can take it.
     case spreadDNS
     /// Waits for the node, sets its pod range and labels, verifies it, and removes its startup taint.
-    case admitNode(design: DesiredNode)
+    case admitNode(definition: DesiredNode)
     case deleteNode
     /// Makes the scheduler prefer other nodes.
     case taintNode
@@ -272,6 +276,10 @@ public enum ClusterAction: Codable, Sendable, Equatable {
     case uncordonNode
     /// Waits until the control plane, this node and its machine are healthy twice in a row.
     case validateNode
+
+    private enum AdmitNodeCodingKeys: String, CodingKey {
+        case definition = "design"
+    }
 
     var name: Action.Name {
         switch self {

@@ -23,10 +23,10 @@ extension NodeObservation {
     public var isExcludedFromLoadBalancers: Bool { labels[DesiredNode.excludeFromLoadBalancersLabel] == DesiredNode.leavingValue }
 
     /// Returns the labels and taints that neither Slipway nor Kubernetes set.
-    /// - Parameter design: the desired node, which identifies Slipway's labels and taints if the annotations don't.
-    public func customMetadata(besides design: DesiredNode) -> CustomNodeMetadata {
+    /// - Parameter definition: the desired node, which identifies Slipway's labels and taints if the annotations don't.
+    public func customMetadata(besides definition: DesiredNode) -> CustomNodeMetadata {
         var customLabels = labels.filter {
-            design.labels[$0.key] == nil && !Self.isOfKubernetes(label: $0.key)
+            definition.labels[$0.key] == nil && !Self.isOfKubernetes(label: $0.key)
                 && !($0.key == DesiredNode.excludeFromLoadBalancersLabel
                     && (isExcludedFromLoadBalancers || $0.value == DesiredNode.spotNoticeValue))
         }
@@ -37,7 +37,7 @@ extension NodeObservation {
         }
         if !customTaints.isEmpty {
             let ownTaints = Set(items(of: DesiredNode.taintsAnnotation))
-                .union((design.taints + [DesiredNode.startupTaint, DesiredNode.leavingTaint]).map(\.description))
+                .union((definition.taints + [DesiredNode.startupTaint, DesiredNode.leavingTaint]).map(\.description))
             customTaints.removeAll { ownTaints.contains($0.description) }
         }
         return CustomNodeMetadata(labels: customLabels, taints: customTaints)

@@ -111,8 +111,8 @@ public struct Plan: Codable, Sendable, Equatable {
     /// The machines that the plan creates, in step order.
     public var newMachines: [DesiredMachine] {
         steps.compactMap { step in
-            guard case .cloud(.createMachine(let design)) = step.action else { return nil }
-            return design
+            guard case .cloud(.createMachine(let definition)) = step.action else { return nil }
+            return definition
         }
     }
 }

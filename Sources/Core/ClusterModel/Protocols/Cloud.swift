@@ -124,11 +124,11 @@ public struct NetworkRecord: Codable, Sendable, Equatable {
     public var accessURL: String { "https://\(accessAddress ?? apiAddress):\(NodePorts.api)" }
 }
 
-/// A request to create a machine. The fields of `design` are accessible as its own.
+/// A request to create a machine. The fields of `definition` are accessible as its own.
 @dynamicMemberLookup
 public struct MachineRequest: Sendable {
     public var cluster: ClusterIdentity
-    public var design: DesiredMachine
+    public var definition: DesiredMachine
     /// The idempotency token. It finds the machine again if the response to an earlier request was lost.
     public var token: String
     public var tags: [String: String]
@@ -158,12 +158,13 @@ public struct MachineRequest: Sendable {
     public var proxy: ProxyEnvironment?
 
     public init(
-        cluster: ClusterIdentity, design: DesiredMachine, token: String, tags: [String: String], hostKey: Secret, authorizedKeys: [String],
+        cluster: ClusterIdentity, definition: DesiredMachine, token: String, tags: [String: String], hostKey: Secret,
+        authorizedKeys: [String],
         toolsCheck: String?,
         wantedFiles: [String: AssetFile] = [:], markerFiles: [String: String] = [:], cloud: CloudSpec? = nil
     ) {
         self.cluster = cluster
-        self.design = design
+        self.definition = definition
         self.token = token
         self.tags = tags
         self.hostKey = hostKey
@@ -174,7 +175,7 @@ public struct MachineRequest: Sendable {
         self.cloud = cloud
     }
 
-    public subscript<Value>(dynamicMember field: KeyPath<DesiredMachine, Value>) -> Value { design[keyPath: field] }
+    public subscript<Value>(dynamicMember field: KeyPath<DesiredMachine, Value>) -> Value { definition[keyPath: field] }
 }
 
 /// A machine as reported by its cloud.

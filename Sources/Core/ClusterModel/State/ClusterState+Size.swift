@@ -10,8 +10,8 @@ extension ClusterState {
     public func size(of pool: PoolSpec) -> Int {
         guard let maximum = pool.maximum else { return pool.count }
         let members = machines.values.filter { $0.pool == pool.name }
-        let replaced = Set(members.compactMap { $0.design.replaces })
-        let present: Int = members.count { !replaced.contains($0.design.name) }
+        let replaced = Set(members.compactMap { $0.definition.replaces })
+        let present: Int = members.count { !replaced.contains($0.definition.name) }
         return max(pool.count, min(present, maximum))
     }
 }

@@ -1,7 +1,7 @@
-/// A machine that the cluster owns or is about to own. The fields of `design` and `instance` are accessible as its own, and stored flat.
+/// A machine that the cluster owns or is about to own. The fields of `definition` and `instance` are accessible as its own, and stored flat.
 public struct MachineEntry: Sendable, Equatable {
     /// The machine as it was planned.
-    public var design: DesiredMachine
+    public var definition: DesiredMachine
     private var instance: Instance
 
     /// The details that become known once the machine is requested from the cloud.
@@ -19,10 +19,11 @@ public struct MachineEntry: Sendable, Equatable {
     }
 
     public init(
-        _ design: DesiredMachine, make: MachineTemplate? = nil, token: String, hostKeyFingerprint: String? = nil, providerID: String? = nil,
+        _ definition: DesiredMachine, make: MachineTemplate? = nil, token: String, hostKeyFingerprint: String? = nil,
+        providerID: String? = nil,
         address: IPv4Address? = nil, accessAddress: IPv4Address? = nil
     ) {
-        self.design = design
+        self.definition = definition
         instance = Instance(
             make: make, token: token, hostKeyFingerprint: hostKeyFingerprint, providerID: providerID, address: address,
             accessAddress: accessAddress)
@@ -30,30 +31,30 @@ public struct MachineEntry: Sendable, Equatable {
 
     /// The address to log in to, or nil until the machine is created.
     public var loginAddress: IPv4Address? { instance.accessAddress ?? instance.address }
-    public var isNode: Bool { design.role.isNodeRole }
+    public var isNode: Bool { definition.role.isNodeRole }
 }
 
 // These are written out because dynamic member lookup resolves a key path at run time, on every access.
 extension MachineEntry {
-    public var name: String { design.name }
-    public var pool: String { design.pool }
-    public var zone: String { design.zone }
-    public var role: MachineRole { design.role }
-    public var ordinal: Int { design.ordinal }
+    public var name: String { definition.name }
+    public var pool: String { definition.pool }
+    public var zone: String { definition.zone }
+    public var role: MachineRole { definition.role }
+    public var ordinal: Int { definition.ordinal }
     public var instanceType: String {
-        get { design.instanceType }
-        set { design.instanceType = newValue }
+        get { definition.instanceType }
+        set { definition.instanceType = newValue }
     }
-    public var market: MachineMarket? { design.market }
-    public var podCIDR: IPv4CIDR { design.podCIDR }
-    public var replaces: String? { design.replaces }
+    public var market: MachineMarket? { definition.market }
+    public var podCIDR: IPv4CIDR { definition.podCIDR }
+    public var replaces: String? { definition.replaces }
     public var version: KubernetesVersion? {
-        get { design.version }
-        set { design.version = newValue }
+        get { definition.version }
+        set { definition.version = newValue }
     }
     public var host: HostSpec? {
-        get { design.host }
-        set { design.host = newValue }
+        get { definition.host }
+        set { definition.host = newValue }
     }
 
     /// The image and volume size. Nil if the cloud offers no choice, or if they weren't recorded.
@@ -109,12 +110,12 @@ extension MachineEntry {
 
 extension MachineEntry: Codable {
     public init(from decoder: any Decoder) throws {
-        design = try DesiredMachine(from: decoder)
+        definition = try DesiredMachine(from: decoder)
         instance = try Instance(from: decoder)
     }
 
     public func encode(to encoder: any Encoder) throws {
-        try design.encode(to: encoder)
+        try definition.encode(to: encoder)
         try instance.encode(to: encoder)
     }
 }

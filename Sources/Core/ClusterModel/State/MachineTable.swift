@@ -14,7 +14,7 @@ public struct MachineTable: Sendable, Equatable {
         get { shards[shard(of: name)][name] }
         set {
             shards[shard(of: name)][name] = newValue
-            if let newValue, newValue.design.role != .worker {
+            if let newValue, newValue.definition.role != .worker {
                 nonWorkers.insert(name)
             } else if nonWorkers.contains(name) {
                 nonWorkers.remove(name)
@@ -44,7 +44,7 @@ public struct MachineTable: Sendable, Equatable {
     private var dictionary: [String: MachineEntry] { Dictionary(uniqueKeysWithValues: lazy.map { ($0.key, $0.value) }) }
 
     private func machines(_ role: MachineRole) -> [MachineEntry] {
-        nonWorkers.sorted().compactMap { self[$0] }.filter { $0.design.role == role }
+        nonWorkers.sorted().compactMap { self[$0] }.filter { $0.definition.role == role }
     }
 
     private func shard(of name: String) -> Int { Int(name.hashValue.magnitude % UInt(shards.count)) }

@@ -114,7 +114,7 @@ extension ClusterState {
 
 extension MachineEntry {
     /// The host key that identifies the machine's existing host, or nil if it has none. Every login makes the host prove it.
-    public var hostIdentity: String? { design.host.flatMap { $0.hostKey ?? self.hostKeyFingerprint } }
+    public var hostIdentity: String? { definition.host.flatMap { $0.hostKey ?? self.hostKeyFingerprint } }
 
     /// Returns whether a host's entry in the spec accepts the key of this machine's host. A reinstalled host has another key.
     public func hasKey(of line: HostSpec) -> Bool { hostIdentity != nil && (line.hostKey == nil || line.hostKey == hostIdentity) }

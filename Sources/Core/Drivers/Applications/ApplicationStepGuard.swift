@@ -109,7 +109,7 @@ private struct ApplicationStepGuard: StepGuard {
 
     private func refuseRejection(of pods: [PodObservation], on node: NodeObservation, state: ClusterState) throws {
         guard let machine = state.machines[node.name] else { return }
-        let admission = KubeletAdmission(of: machine.design, in: state.desired.spec)
+        let admission = KubeletAdmission(of: machine.definition, in: state.desired.spec)
         guard let rejection = admission.rejection(among: pods, on: node) else { return }
 
         let rejected = rejection.pods.map(\.title).joined(separator: ", ")

@@ -45,11 +45,11 @@ public struct CloudDriver: Driver {
             var request = networkRequest(state.network?.cidr, ranges.podCIDR, ranges.serviceCIDR, state: state)
             request.replacesPolicies = true
             return try await ensureNetwork(request, context: context)
-        case .createMachine(let design):
-            if design.market == .spot || hasOtherTypes(design, in: state.desired.spec) {
-                return try await createMachineOfAnyType(design, cluster: cluster, context: context)
+        case .createMachine(let definition):
+            if definition.market == .spot || hasOtherTypes(definition, in: state.desired.spec) {
+                return try await createMachineOfAnyType(definition, cluster: cluster, context: context)
             }
-            return try await createMachine(design, cluster: cluster, context: context)
+            return try await createMachine(definition, cluster: cluster, context: context)
         case .startMachine: return try await PowerSteps(cloud: cloud, context: context, name: step.address.name).start()
         case .stopMachine: return try await PowerSteps(cloud: cloud, context: context, name: step.address.name).stop()
         case .resizeMachine(let instanceType):
@@ -109,43 +109,43 @@ public struct CloudDriver: Driver {
         return .changed
     }
 
-    func createMachine(_ design: DesiredMachine, cluster: ClusterIdentity, context: StepContext) async throws -> StepOutcome {
+    func createMachine(_ definition: DesiredMachine, cluster: ClusterIdentity, context: StepContext) async throws -> StepOutcome {
         let secrets = try await secretsCache.secrets()
-        let hostKey = secrets.hostKey(for: design.name)
+        let hostKey = secrets.hostKey(for: definition.name)
         let spec = await context.state().desired.spec
-        let make = try await make(design, spec, cluster: cluster, context: context)
-        let entry = entry(design, make, cluster: cluster, hostKey: hostKey.fingerprint)
+        let make = try await make(definition, spec, cluster: cluster, context: context)
+        let entry = entry(definition, make, cluster: cluster, hostKey: hostKey.fingerprint)
         let token = entry.token
         // Record the intent before calling the cloud, so that the machine is known to be ours whatever happens next.
         try await intents.run {
-            try await intend(design.pool, below: design.ordinal, context: context)
-            if await context.state().machines[design.name] != entry { try await context.record(.machineIntended(entry)) }
+            try await intend(definition.pool, below: definition.ordinal, context: context)
+            if await context.state().machines[definition.name] != entry { try await context.record(.machineIntended(entry)) }
         }
         try await networkTags.run { [cloud] in
-            let highWater = await context.state().highWater[design.pool] ?? design.ordinal
-            try await cloud.tagNetwork(cluster, tags: [Tag.highWaterPrefix + design.pool: "\(highWater)"])
+            let highWater = await context.state().highWater[definition.pool] ?? definition.ordinal
+            try await cloud.tagNetwork(cluster, tags: [Tag.highWaterPrefix + definition.pool: "\(highWater)"])
         }
         var tags = tags(cluster)
-        tags[Tag.pool] = design.pool
-        tags[Tag.role] = design.role.rawValue
+        tags[Tag.pool] = definition.pool
+        tags[Tag.role] = definition.role.rawValue
         tags[Tag.token] = token
-        tags[Tag.podCIDR] = "\(design.podCIDR)"
+        tags[Tag.podCIDR] = "\(definition.podCIDR)"
         tags[Tag.hostKey] = hostKey.fingerprint
         tags.merge(make?.tags ?? [:]) { _, new in new }
-        let (binaries, notes) = try await RunContext.waiting { try await self.binaries(for: design, spec) }
+        let (binaries, notes) = try await RunContext.waiting { try await self.binaries(for: definition, spec) }
         var request = MachineRequest(
-            cluster: cluster, design: design, token: token, tags: tags, hostKey: hostKey.privateKeyFile,
+            cluster: cluster, definition: definition, token: token, tags: tags, hostKey: hostKey.privateKeyFile,
             authorizedKeys: secrets.authorizedKeys(comment: "slipway-\(cluster.name)") + spec.access.sshPublicKeys,
-            toolsCheck: design.role.isNodeRole
+            toolsCheck: definition.role.isNodeRole
                 ? RequiredTools.check(
-                    for: design.role, version: design.version ?? spec.kubernetesVersion, sharesAPIAddress: cloud.sharesAPIAddress)
+                    for: definition.role, version: definition.version ?? spec.kubernetesVersion, sharesAPIAddress: cloud.sharesAPIAddress)
                 : nil, wantedFiles: binaries, markerFiles: notes, cloud: spec.cloud.applying(make))
-        request.poolTags = spec.group(design.pool)?.tags ?? [:]
-        request.hasOtherTypes = hasOtherTypes(design, in: spec)
+        request.poolTags = spec.group(definition.pool)?.tags ?? [:]
+        request.hasOtherTypes = hasOtherTypes(definition, in: spec)
         request.proxy = await context.state().proxy
         let record = try await cloud.createMachine(request)
-        if design.host != nil, let own = record.tags[Tag.hostKey] {
-            try await context.record(.hostKeyPinned(name: design.name, fingerprint: own))
+        if definition.host != nil, let own = record.tags[Tag.hostKey] {
+            try await context.record(.hostKeyPinned(name: definition.name, fingerprint: own))
         }
         try await context.record(.machineMade(record))
         return .changed
@@ -158,14 +158,16 @@ public struct CloudDriver: Driver {
         let state = await context.state()
         let earlier = await unintended.of(pool, below: ordinal, state: state)
         guard !earlier.isEmpty else { return }
-        let ranges = Set(state.machines.values.lazy.map(\.design.podCIDR))
-        for design in earlier {
+        let ranges = Set(state.machines.values.lazy.map(\.definition.podCIDR))
+        for definition in earlier {
             // This machine has to wait until the current owner of its pod range is deleted.
-            guard !ranges.contains(design.podCIDR) else { continue }
-            let hostKey = secrets.hostKey(for: design.name)
+            guard !ranges.contains(definition.podCIDR) else { continue }
+            let hostKey = secrets.hostKey(for: definition.name)
             try await context.record(
                 .machineIntended(
-                    entry(design, state.desired.spec.template(of: design.pool), cluster: state.identity, hostKey: hostKey.fingerprint)))
+                    entry(
+                        definition, state.desired.spec.template(of: definition.pool), cluster: state.identity, hostKey: hostKey.fingerprint)
+                ))
         }
     }
 
@@ -179,31 +181,31 @@ public struct CloudDriver: Driver {
 
     /// Returns the spec's machine configuration, unless an earlier run created the machine with a different one and failed to record it.
     private func make(
-        _ design: DesiredMachine, _ spec: ClusterSpec, cluster: ClusterIdentity, context: StepContext
+        _ definition: DesiredMachine, _ spec: ClusterSpec, cluster: ClusterIdentity, context: StepContext
     ) async throws -> MachineTemplate? {
-        let name = design.name
-        let wanted = spec.template(of: design.pool)
+        let name = definition.name
+        let wanted = spec.template(of: definition.pool)
         guard let intended = await context.state().machines[name]?.make, intended != wanted else { return wanted }
         return try await cloud.tags(cluster, machine: name).flatMap { MachineTemplate(tags: $0) } ?? wanted
     }
 
     private func binaries(
-        for design: DesiredMachine, _ spec: ClusterSpec
+        for definition: DesiredMachine, _ spec: ClusterSpec
     ) async throws -> (files: [String: AssetFile], notes: [String: String]) {
         // Only a local disk can be populated before the first boot. Other machines download their binaries or receive them later.
         guard cloud.provider.traits.sharesHost else { return ([:], [:]) }
-        guard design.role.isNodeRole, let version = design.version ?? spec.kubernetesVersion else { return ([:], [:]) }
-        let source = try assets(spec.assets.source, try await cloud.architecture(of: design.instanceType))
+        guard definition.role.isNodeRole, let version = definition.version ?? spec.kubernetesVersion else { return ([:], [:]) }
+        let source = try assets(spec.assets.source, try await cloud.architecture(of: definition.instanceType))
         var files: [String: AssetFile] = [:]
-        let binaries = try NodeBinaries(for: design.role, version, of: spec)
+        let binaries = try NodeBinaries(for: definition.role, version, of: spec)
         for binary in binaries.all { files[binary.path] = try await source.binary(binary) }
         return (files, [NodePaths.binariesVersion: binaries.versionFileText])
     }
 
-    private func entry(_ design: DesiredMachine, _ make: MachineTemplate?, cluster: ClusterIdentity, hostKey: String) -> MachineEntry {
+    private func entry(_ definition: DesiredMachine, _ make: MachineTemplate?, cluster: ClusterIdentity, hostKey: String) -> MachineEntry {
         var entry = MachineEntry(
-            design, make: make, token: cluster.token(of: design.name), hostKeyFingerprint: design.host == nil ? hostKey : nil)
-        if design.role.isNodeRole { entry.isNew = true }
+            definition, make: make, token: cluster.token(of: definition.name), hostKeyFingerprint: definition.host == nil ? hostKey : nil)
+        if definition.role.isNodeRole { entry.isNew = true }
         return entry
     }
 

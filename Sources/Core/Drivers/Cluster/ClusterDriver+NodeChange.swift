@@ -5,8 +5,8 @@ extension ClusterDriver {
     /// Evicts the pods that a node's new `NoExecute` taints would end, and waits until they run elsewhere. Kubernetes would delete them
     /// all at once, past their disruption budgets. The node stays cordoned until it is admitted with the taints.
     /// - Returns: the DaemonSets whose pods the new taints or labels will end.
-    func prepare(_ node: NodeObservation, for design: DesiredNode, context: StepContext) async throws -> Set<Application> {
-        let change = NodeChange(of: node, to: design)
+    func prepare(_ node: NodeObservation, for definition: DesiredNode, context: StepContext) async throws -> Set<Application> {
+        let change = NodeChange(of: node, to: definition)
         guard node.isAdmitted, !change.isHarmless else { return [] }
         let wait = try await wait(on: node.name, context)
         let isEvicted: @Sendable (PodObservation) -> Bool = { change.ends($0) }

@@ -81,8 +81,8 @@ public struct ClusterDriver: Driver {
         case .spreadDNS:
             return try await DNSPods.spread(state: state, cluster: cluster, context: context)
         case .admitNode(let planned):
-            let design = withActualInstanceType(planned, of: name, state: state)
-            return try await admit(name, design, cluster: cluster, context: context)
+            let definition = withActualInstanceType(planned, of: name, state: state)
+            return try await admit(name, definition, cluster: cluster, context: context)
         case .deleteNode:
             return try await deleteNode(name, state: state, cluster: cluster, context: context)
         case .taintNode:
@@ -175,29 +175,29 @@ public struct ClusterDriver: Driver {
 
     /// Corrects the instance type's label, because the plan couldn't know which of the pool's types would have capacity.
     private func withActualInstanceType(_ planned: DesiredNode, of name: String, state: ClusterState) -> DesiredNode {
-        guard let machine = state.machines[name]?.design else { return planned }
+        guard let machine = state.machines[name]?.definition else { return planned }
         let maySellOut = machine.market == .spot || state.desired.spec.cloud.provider.traits.sellsOutOnDemand
         guard maySellOut else { return planned }
 
-        var design = planned
-        design.labels[DesiredNodes.instanceTypeLabel] = machine.instanceType
-        return design
+        var definition = planned
+        definition.labels[DesiredNodes.instanceTypeLabel] = machine.instanceType
+        return definition
     }
 
     private func admit(
-        _ name: String, _ design: DesiredNode, cluster: any ClusterAccess, context: StepContext
+        _ name: String, _ definition: DesiredNode, cluster: any ClusterAccess, context: StepContext
     ) async throws -> StepOutcome {
         let state = await context.state()
         let existing = try await cluster.node(name)
-        let wasAdmitted = existing.map { isAdmitted($0, design) } ?? false
+        let wasAdmitted = existing.map { isAdmitted($0, definition) } ?? false
 
         let registered = try await waitForRegistration(of: name, state: state, cluster: cluster, context: context)
         try await waitForStorage(name, cluster: cluster, context: context)
         await waitForKubelet(of: registered, state: state)
 
-        let daemonSets = try await prepare(registered, for: design, context: context)
+        let daemonSets = try await prepare(registered, for: definition, context: context)
         try await update(name, cluster: cluster, context: context) { node in
-            NodePatch.design(design, on: node)
+            NodePatch.definition(definition, on: node)
         }
         applications?.forget(daemonSets, on: name, areLost: true)
         let tookVolumes = try await handOverVolumes(to: registered, state: state, cluster: cluster, context: context)
@@ -209,7 +209,7 @@ public struct ClusterDriver: Driver {
             }
             _ = try await wait("ready", name, state: state, cluster: cluster, context: context, until: \.isReady)
             if state.desired.spec.network.connectsPods {
-                try await machines.waitUntilReachable(name, podCIDR: design.podCIDR, state: state, context: context)
+                try await machines.waitUntilReachable(name, podCIDR: definition.podCIDR, state: state, context: context)
             }
             try await waitForOwnTaint(name, state: state, cluster: cluster, context: context)
         } else {
@@ -348,8 +348,8 @@ public struct ClusterDriver: Driver {
             cause: "Kubernetes still taints it as not ready after \(Self.readyTimeout)")
     }
 
-    private func isAdmitted(_ node: NodeObservation, _ design: DesiredNode) -> Bool {
-        NodePatch.design(design, on: node) == nil && NodePatch.open(node) == nil
+    private func isAdmitted(_ node: NodeObservation, _ definition: DesiredNode) -> Bool {
+        NodePatch.definition(definition, on: node) == nil && NodePatch.open(node) == nil
     }
 
     /// Reads the node and patches it, retrying on a conflicting change.

@@ -5,24 +5,24 @@ enum NodePatch {
     /// Annotations that an interrupted run of an earlier release may have left.
     private static let obsoleteAnnotations = ["slipway.dev/moved-pods", "slipway.dev/returning-pods"]
 
-    static func design(_ design: DesiredNode, on node: NodeObservation) -> JSONValue? {
+    static func definition(_ definition: DesiredNode, on node: NodeObservation) -> JSONValue? {
         var metadata: [String: JSONValue] = [:]
         var spec: [String: JSONValue] = [:]
-        var labels = design.labels.filter { node.labels[$0.key] != $0.value }.mapValues { JSONValue.string($0) }
-        for label in design.staleLabels(on: node) { labels[label] = .null }
-        for (label, value) in design.kept?.labels ?? [:] where design.labels[label] == nil && node.labels[label] == nil {
+        var labels = definition.labels.filter { node.labels[$0.key] != $0.value }.mapValues { JSONValue.string($0) }
+        for label in definition.staleLabels(on: node) { labels[label] = .null }
+        for (label, value) in definition.kept?.labels ?? [:] where definition.labels[label] == nil && node.labels[label] == nil {
             labels[label] = .string(value)
         }
         if !labels.isEmpty { metadata["labels"] = .object(labels) }
-        let annotations = design.annotations.filter { node.annotations[$0.key] != $0.value }
+        let annotations = definition.annotations.filter { node.annotations[$0.key] != $0.value }
         if !annotations.isEmpty { metadata["annotations"] = .object(annotations.mapValues { .string($0) }) }
         if node.podCIDR == nil {
-            spec["podCIDR"] = .string("\(design.podCIDR)")
-            spec["podCIDRs"] = [.string("\(design.podCIDR)")]
+            spec["podCIDR"] = .string("\(definition.podCIDR)")
+            spec["podCIDRs"] = [.string("\(definition.podCIDR)")]
         }
-        var missing = design.taints.filter { !node.taints.contains($0) }
-        missing += (design.kept?.taints ?? []).filter { kept in !(design.taints + node.taints).contains { $0.isSame(as: kept) } }
-        let left = design.staleTaints(on: node)
+        var missing = definition.taints.filter { !node.taints.contains($0) }
+        missing += (definition.kept?.taints ?? []).filter { kept in !(definition.taints + node.taints).contains { $0.isSame(as: kept) } }
+        let left = definition.staleTaints(on: node)
         if !missing.isEmpty || !left.isEmpty {
             // A desired taint replaces the one with the same key and effect.
             spec["taints"] = taints(

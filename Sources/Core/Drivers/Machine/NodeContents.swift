@@ -16,7 +16,7 @@ enum NodeContents {
         // Users reach a host's API at its login address.
         if entry.host != nil { late.accessAddress = entry.accessAddress?.description }
         var input = try NodeContentInput(
-            cluster: state.identity, spec: state.desired.spec, machine: entry.design, secretsVersion: secretsVersion, late: late
+            cluster: state.identity, spec: state.desired.spec, machine: entry.definition, secretsVersion: secretsVersion, late: late
         )
         input.issuers = state.apiIssuers(for: state.desired.spec)
         return input

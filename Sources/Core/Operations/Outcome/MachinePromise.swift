@@ -31,10 +31,10 @@ struct MachinePromise: Sendable {
                 set { all[step.machineName] = newValue }
             }
             switch step.action {
-            case .cloud(.createMachine(let design)):
+            case .cloud(.createMachine(let definition)):
                 // The cloud chooses a spot instance's type from a list, and a host has the size that it has.
-                let hasSize = design.market != .spot && design.host == nil
-                promise = MachinePromise(status: .running, instanceType: hasSize ? design.instanceType : nil)
+                let hasSize = definition.market != .spot && definition.host == nil
+                promise = MachinePromise(status: .running, instanceType: hasSize ? definition.instanceType : nil)
             case .cloud(.startMachine): promise.status = .running
             case .cloud(.stopMachine):
                 promise.status = .stopped
@@ -49,8 +49,8 @@ struct MachinePromise: Sendable {
                 promise.services.subtract(services)
                 if services.contains(.kubelet) { promise.node = nil }
             case .machine(.rebootMachine): promise.isRebooted = true
-            case .cluster(.admitNode(let design)):
-                promise.node = design
+            case .cluster(.admitNode(let definition)):
+                promise.node = definition
                 promise.isNodeDeleted = false
             case .cluster(.deleteNode):
                 promise.node = nil

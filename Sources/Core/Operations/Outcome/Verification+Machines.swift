@@ -99,7 +99,7 @@ extension Verification {
                 content =
                     try content
                     ?? DesiredContent(desired: state.desired, state: state, secretsVersion: version, digests: open.context.digests)
-                return try state.machines[name].flatMap { try content?.specDigest($0.design) }
+                return try state.machines[name].flatMap { try content?.specDigest($0.definition) }
             }
         }
     }

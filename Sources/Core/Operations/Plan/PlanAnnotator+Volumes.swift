@@ -15,7 +15,7 @@ extension PlanAnnotator {
         guard !moves.isEmpty else { return plan }
         var plan = plan
         plan.volumeMoves = moves
-        let machines = (state.machines.values.map(\.design) + plan.newMachines).keyed(by: \.name)
+        let machines = (state.machines.values.map(\.definition) + plan.newMachines).keyed(by: \.name)
         let byDestination = Dictionary(grouping: moves, by: \.to).sorted { $0.key < $1.key }.compactMap { name, moves in
             machines[name].map { (machine: $0, moves: moves) }
         }

@@ -68,7 +68,7 @@ struct RunBounds: Sendable {
     private func excessCreations(of planned: Planned) -> [String] {
         guard let allowed = limits.creates else { return [] }
         let existing = planned.seen.machines { $0.power != .absent }
-        let earlier = created.intersection(existing).compactMap { planned.state.machines[$0]?.design }
+        let earlier = created.intersection(existing).compactMap { planned.state.machines[$0]?.definition }
         let totals = (earlier + planned.plan.newMachines).uniqued(by: \.name).countsByPool
         return planned.plan.newMachines.countsByPool.keys.sorted().compactMap { pool in
             let more = totals[pool, default: 0] - allowed[pool, default: 0]
@@ -110,7 +110,7 @@ extension PlanLimits {
         let members = whole.state.machines.values.filter { $0.isNode && existing.contains($0.name) && !replaced.contains($0.name) }
         return Dictionary(grouping: members, by: \.pool).sorted { $0.key < $1.key }.compactMap { pool, members in
             let hosts = PoolHosts(pool, of: whole.desired.spec)
-            let names = members.filter { $0.host == nil || hosts?.lists($0.design) == true }.map(\.name)
+            let names = members.filter { $0.host == nil || hosts?.lists($0.definition) == true }.map(\.name)
             let count = names.count { deleted.contains($0) }
             return count > 0 && count < names.count ? Choice(count: count, among: names) : nil
         }

@@ -93,7 +93,7 @@ extension CommandKind {
     /// them again.
     /// - Parameter left: machines whose turn hasn't come. Their pools aren't done.
     func rollRecord(after plan: Plan, left: Set<String> = [], in state: ClusterState) -> StateChange? {
-        func pools(_ names: Set<String>) -> Set<String> { Set(names.compactMap { state.machines[$0]?.design.pool }) }
+        func pools(_ names: Set<String>) -> Set<String> { Set(names.compactMap { state.machines[$0]?.definition.pool }) }
         let done = pools(plan.changedInPlace).subtracting(pools(left))
         guard rollsAll, !done.isEmpty, let rolling = state.rolling else { return nil }
         return .rolling(rolling.filter { !done.contains($0.key) })

@@ -156,7 +156,7 @@ extension Plan {
             guard case .machine(.installBinaries(let version)) = step.action else { return nil }
             guard let entry = state.machines[step.address.name] else { return nil }
             let needsBinaries = state.version(of: entry) != version || seen.contains(entry.name)
-            return needsBinaries ? entry.design : nil
+            return needsBinaries ? entry.definition : nil
         }
     }
 }

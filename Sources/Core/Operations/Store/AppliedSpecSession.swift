@@ -19,8 +19,8 @@ actor AppliedSpecSession: StateSession {
         // A machine without a release of its own has that of the spec, which is another one in the store while an upgrade is pending.
         let release = state?.desired.spec.kubernetesVersion
         if case .machineIntended(var entry) = change, entry.isNode, release != storedRelease {
-            let version = entry.design.version ?? release
-            entry.design.version = version == storedRelease ? nil : version
+            let version = entry.definition.version ?? release
+            entry.definition.version = version == storedRelease ? nil : version
             stored = .machineIntended(entry)
         }
         try await base.record(stored)

@@ -3,7 +3,7 @@ public import ClusterModel
 /// Advice on hosts that may never come back.
 extension ClusterState {
     /// Returns the edits that take a machine's host out of the spec.
-    func removalAdvice(forHostOf machine: MachineEntry) -> String { desired.spec.removalAdvice(forHostOf: machine.design) }
+    func removalAdvice(forHostOf machine: MachineEntry) -> String { desired.spec.removalAdvice(forHostOf: machine.definition) }
 
     /// Returns how to continue without a host that doesn't respond, or nil if no control plane host would be left.
     /// - Parameter silent: all machines that don't respond. The advice for a control plane host covers the others, too.

@@ -151,9 +151,9 @@ public struct HealthWarnings: Sendable {
     }
 
     private func warnings(onVolumesOf machine: String, _ volumes: [WaitingVolume]) -> [Warning] {
-        guard let design = state.machines[machine]?.design else { return [] }
+        guard let definition = state.machines[machine]?.definition else { return [] }
         return volumes.map { volume in
-            guard volume.isReady else { return warning(.strandedVolume, volume.cause(on: design), state.remedy(for: volume.folder)) }
+            guard volume.isReady else { return warning(.strandedVolume, volume.cause(on: definition), state.remedy(for: volume.folder)) }
             return warning(
                 .strandedVolume, "\(machine) hasn't taken over \(volume.folder.title) yet",
                 "run: \(slipway: "update cluster \(state.name) --yes")")

@@ -109,7 +109,7 @@ extension Validation.View {
             let remedy: Advice = "see what runs there, and its events: \(state.kubectl) describe node \(node.name)"
             problems.add(address, "\(condition.type): \(condition.message)", remedy)
         }
-        var wanted = content.node(entry.design)
+        var wanted = content.node(entry.definition)
         // Earlier releases didn't set this label, and a node works without it.
         if node.labels[DesiredNodes.hostLabel] == nil { wanted.labels[DesiredNodes.hostLabel] = nil }
         if let difference = NodeDifference.first(wanted, node, providerID: entry.providerID), node.isReady {

@@ -225,7 +225,7 @@ public enum Validation {
         func files() -> Condition {
             var problems: [Problem] = []
             let nodes = nodeEntries
-            for (entry, wanted) in zip(nodes, content.specDigests(nodes.map(\.design))) {
+            for (entry, wanted) in zip(nodes, content.specDigests(nodes.map(\.definition))) {
                 let address = Address(.host, entry.name)
                 guard let facts = observation.hosts[entry.name]?.facts else {
                     problems.append(unseen(address, of: entry))
@@ -265,7 +265,7 @@ public enum Validation {
         /// Returns why a machine's content has another digest. It names settings without their values, which may be secret.
         private func difference(_ facts: HostFacts, of entry: MachineEntry) -> String {
             let old = facts.settings ?? [:]
-            let new = NodeSettings(of: entry.design, in: desired.spec).summary
+            let new = NodeSettings(of: entry.definition, in: desired.spec).summary
             let settings = Set(old.keys).union(new.keys).filter { old[$0] != new[$0] }.sorted()
             if !settings.isEmpty { return "it differs in \(TerminalText.listed(settings, atMost: 3))" }
             if !changedFields.isEmpty { return "the spec has changed in \(TerminalText.listed(changedFields, atMost: 3))" }

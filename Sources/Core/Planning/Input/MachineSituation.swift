@@ -2,7 +2,7 @@ public import ClusterModel
 
 /// A desired machine together with its recorded and observed state. It is a class, because it is large and is passed around constantly.
 final class MachineSituation: Sendable {
-    let design: DesiredMachine
+    let definition: DesiredMachine
     let entry: MachineEntry?
     let record: MachineRecord?
     let facts: HostFacts?
@@ -10,12 +10,12 @@ final class MachineSituation: Sendable {
     let node: NodeObservation?
     let condition: MachineCondition
 
-    init(_ design: DesiredMachine, input: PlanningInput) {
-        self.design = design
-        entry = input.state.machines[design.name]
-        record = input.seen.machines[design.name]
-        node = input.seen.nodes[design.name]
-        let host = input.observation.hosts[design.name]
+    init(_ definition: DesiredMachine, input: PlanningInput) {
+        self.definition = definition
+        entry = input.state.machines[definition.name]
+        record = input.seen.machines[definition.name]
+        node = input.seen.nodes[definition.name]
+        let host = input.observation.hosts[definition.name]
         condition = MachineCondition(entry, record: record, host: host, node: node)
         facts = host?.facts
         if case .unreachable(let reason)? = host { unreachable = reason.text } else { unreachable = nil }
@@ -30,7 +30,7 @@ final class MachineSituation: Sendable {
     var isBroken: Bool { condition.isBroken }
 
     /// Whether this is a worker on an unreachable host. Waiting for it would block everything else.
-    var isSilentWorker: Bool { condition.isSilentHost && design.role == .worker }
+    var isSilentWorker: Bool { condition.isSilentHost && definition.role == .worker }
 
     /// Whether the node is ready and admitted.
     var isReady: Bool { node?.isServing == true }

@@ -27,7 +27,7 @@ extension PlanningInput {
             facts.cluster.workload?.pods[index].traits = nil
         }
         facts.cluster.nodes = observation.cluster.nodes.map { node in
-            node.planningView(wanted: state.machines[node.name].map { content.node($0.design) })
+            node.planningView(wanted: state.machines[node.name].map { content.node($0.definition) })
         }.sorted(byText: \.name)
         return facts
     }

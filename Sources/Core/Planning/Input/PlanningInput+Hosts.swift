@@ -52,8 +52,8 @@ extension PlanningInput {
     func isAbandoned(_ entry: MachineEntry) -> Bool {
         guard entry.host != nil else { return false }
         guard entry.providerID == nil || knowsWorkload && seen.nodes[entry.name] == nil else { return false }
-        if PoolHosts(entry.pool, of: desired.spec)?.lists(entry.design) != true { return true }
-        return state.machines.values.contains { $0.design.replaces == entry.name }
+        if PoolHosts(entry.pool, of: desired.spec)?.lists(entry.definition) != true { return true }
+        return state.machines.values.contains { $0.definition.replaces == entry.name }
     }
 }
 

@@ -86,18 +86,18 @@ extension PlanningInput {
     /// Returns the desired node. Until it is admitted, it inherits the labels that users added to the node it replaces; after that they may
     /// remove them. Taints aren't inherited, because they describe one machine's problem, such as a bad disk.
     func desiredNode(of machine: DesiredMachine) -> DesiredNode {
-        var design = content.node(machine)
+        var definition = content.node(machine)
         let isAdmitted = seen.nodes[machine.name]?.isAdmitted == true
         if !isAdmitted, let labels = machine.replaces.flatMap({ customMetadata(on: $0) })?.labels, !labels.isEmpty {
-            design.kept = CustomNodeMetadata(labels: labels)
+            definition.kept = CustomNodeMetadata(labels: labels)
         }
-        return design
+        return definition
     }
 
     /// Returns the labels and taints that users added to a node, or nil if there are none.
     func customMetadata(on name: String) -> CustomNodeMetadata? {
         guard let node = seen.nodes[name], let entry = state.machines[name] else { return nil }
-        let marks = node.customMetadata(besides: content.node(entry.design))
+        let marks = node.customMetadata(besides: content.node(entry.definition))
         return marks.isEmpty ? nil : marks
     }
 }

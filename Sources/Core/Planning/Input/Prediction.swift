@@ -49,7 +49,7 @@ public struct Prediction: Sendable {
     /// The switch has no default, so a new action has to state its effect.
     private mutating func apply(_ action: Action, to name: String) throws {
         switch action {
-        case .cloud(.createMachine(let design)): create(design)
+        case .cloud(.createMachine(let definition)): create(definition)
         case .cloud(.startMachine): records[name]?.status = .running
         case .cloud(.stopMachine):
             records[name]?.status = .stopped
@@ -99,7 +99,7 @@ public struct Prediction: Sendable {
             }
             set([.etcd], to: "active", on: name)
         case .etcd(.leaveEtcd): members.removeAll { $0.name == name }
-        case .cluster(.admitNode(let design)): admit(name, as: design)
+        case .cluster(.admitNode(let definition)): admit(name, as: definition)
         case .cluster(.deleteNode): nodes[name] = nil
         case .cluster(.uncordonNode):
             if nodes[name]?.annotations.removeValue(forKey: DesiredNode.cordonAnnotation) != nil { nodes[name]?.unschedulable = false }
@@ -120,15 +120,16 @@ public struct Prediction: Sendable {
     }
 
     /// Adds a running machine. Its id and address are placeholders, because the planner only checks that it has them.
-    private mutating func create(_ design: DesiredMachine) {
-        let name = design.name
+    private mutating func create(_ definition: DesiredMachine) {
+        let name = definition.name
         let address = IPv4Address(rawValue: 0)
-        let make = state.machines[name]?.make ?? state.desired.spec.template(of: design.pool)
+        let make = state.machines[name]?.make ?? state.desired.spec.template(of: definition.pool)
         // A host is matched with the spec by its address, so it must not get the placeholder.
-        let entry = MachineEntry(design, make: make, token: name, providerID: name, address: design.host == nil ? address : nil)
+        let entry = MachineEntry(definition, make: make, token: name, providerID: name, address: definition.host == nil ? address : nil)
         state.apply(.machineIntended(entry))
         records[name] = MachineRecord(
-            name: name, providerID: name, zone: design.zone, role: design.role, instanceType: design.instanceType, market: design.market,
+            name: name, providerID: name, zone: definition.zone, role: definition.role, instanceType: definition.instanceType,
+            market: definition.market,
             address: address, status: .running, tags: [:])
     }
 
@@ -173,14 +174,14 @@ public struct Prediction: Sendable {
 
     private static let ready = NodeObservation.Condition(type: "Ready", status: "True")
 
-    private mutating func admit(_ name: String, as design: DesiredNode) {
+    private mutating func admit(_ name: String, as definition: DesiredNode) {
         var node = nodes[name] ?? NodeObservation(name: name)
-        let replaced = design.staleTaints(on: node) + design.taints + [DesiredNode.startupTaint]
-        node.labels = NodeChange(of: node, to: design).labels
-        node.taints = node.taints.filter { !replaced.contains($0) } + design.taints
-        node.annotations.merge(design.annotations) { $1 }
+        let replaced = definition.staleTaints(on: node) + definition.taints + [DesiredNode.startupTaint]
+        node.labels = NodeChange(of: node, to: definition).labels
+        node.taints = node.taints.filter { !replaced.contains($0) } + definition.taints
+        node.annotations.merge(definition.annotations) { $1 }
         node.providerID = state.machines[name]?.providerID
-        node.podCIDR = "\(design.podCIDR)"
+        node.podCIDR = "\(definition.podCIDR)"
         node.conditions = [Self.ready]
         nodes[name] = node
         state.apply(.machineServes(name: name))

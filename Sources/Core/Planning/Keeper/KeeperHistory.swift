@@ -67,9 +67,9 @@ public struct KeeperHistory: Codable, Sendable, Equatable {
     /// Records the hosts that haven't joined. Call before each pass, because the pass may release such a host and the state then forgets
     /// it.
     public mutating func recordFailedHosts(of state: ClusterState) {
-        let machines: [MachineEntry] = state.machines.values.sorted { $0.design.name < $1.design.name }
-        let claimed: [IPv4Address] = machines.compactMap { $0.design.host?.address }
-        let unproven: [IPv4Address] = machines.filter { $0.isNew == true }.compactMap { $0.design.host?.address }
+        let machines: [MachineEntry] = state.machines.values.sorted { $0.definition.name < $1.definition.name }
+        let claimed: [IPv4Address] = machines.compactMap { $0.definition.host?.address }
+        let unproven: [IPv4Address] = machines.filter { $0.isNew == true }.compactMap { $0.definition.host?.address }
         let hosts: [IPv4Address] = (failedHosts ?? []).filter { !claimed.contains($0) } + unproven
         failedHosts = hosts.isEmpty ? nil : hosts
     }

@@ -150,7 +150,7 @@ extension KeeperObservation {
             return Machine(
                 name: entry.name, pool: entry.pool, role: entry.role,
                 condition: Condition(MachineCondition(entry, record: records[entry.name], host: seen.hosts[entry.name], node: node)),
-                isNew: entry.hasNeverServed, isSpot: entry.design.market == .spot, zone: entry.zone,
+                isNew: entry.hasNeverServed, isSpot: entry.definition.market == .spot, zone: entry.zone,
                 needsAdmission: !entry.hasNeverServed && node?.isAdmitted == false, lacksEtcd: lacksEtcd(entry),
                 lacksAPI: entry.role == .controlPlane && seen.hosts[entry.name]?.facts.map { $0.services[.apiserver] != "active" } == true,
                 isExempt: node?.annotations[Self.exemptionAnnotation] == "true",

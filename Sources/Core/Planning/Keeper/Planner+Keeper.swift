@@ -73,7 +73,7 @@ extension Planner {
             input.desired.spec.pools[fixed].count = min(facts.desired.spec.pools[fixed].count, members.count - 1)
         }
         // If the machine has recovered, perhaps through an operator, keep it instead of a replacement that never became ready.
-        if MachineSituation(hung.design, input: input).isReady {
+        if MachineSituation(hung.definition, input: input).isReady {
             if let unproven = successors.first(where: { $0.isNew == true }) { return try roll(input, .machine(unproven.name)) }
             if successors.isEmpty, !input.discarded.isEmpty { return Plan(intent: .repair, cluster: input.state.identity, steps: []) }
         }

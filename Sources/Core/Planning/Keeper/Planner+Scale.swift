@@ -42,8 +42,8 @@ extension Planner {
         var size: Int = max(present, change.size ?? 0) - unneeded.count
         if change.kind == .grow, !input.desired.spec.cloud.provider.traits.createsMachines {
             // A host that lost its claim file is left to its owner: the pool grows without claiming it again.
-            let lost: [DesiredMachine] = input.state.machines.values.filter { $0.isLost(seen: input.seen.machines[$0.design.name]) }
-                .map(\.design).filter { $0.pool == change.pool && !change.made.contains($0.name) }
+            let lost: [DesiredMachine] = input.state.machines.values.filter { $0.isLost(seen: input.seen.machines[$0.definition.name]) }
+                .map(\.definition).filter { $0.pool == change.pool && !change.made.contains($0.name) }
             input.unreplaced = Set(lost.map(\.name))
             input.unfitHosts.formUnion(lost.compactMap { $0.host?.address })
             size -= lost.count
@@ -69,8 +69,8 @@ extension Planner {
             error.lacksCapacity = true
             throw error
         }
-        let members: [MachineEntry] = input.state.machines.values.filter { $0.design.pool == growth.pool }
-        let living: Int = members.count { !$0.isLost(seen: input.seen.machines[$0.design.name]) }
+        let members: [MachineEntry] = input.state.machines.values.filter { $0.definition.pool == growth.pool }
+        let living: Int = members.count { !$0.isLost(seen: input.seen.machines[$0.definition.name]) }
         return living + spares.count
     }
 }

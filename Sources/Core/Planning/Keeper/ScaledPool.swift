@@ -45,32 +45,32 @@ public struct ScaledPool: Sendable {
     /// The `min` reported to the autoscaler, which must not drain nodes that the keeper can't remove.
     public var smallestSize: Int { obstacles.removal == nil ? spec.count : max(spec.count, size) }
 
-    private var shown: [MachineEntry] { members.filter { !hidden.contains($0.design.name) } }
+    private var shown: [MachineEntry] { members.filter { !hidden.contains($0.definition.name) } }
     private var staying: [MachineEntry] { remaining(among: members) }
     /// The `size` including hidden machines.
     private var target: Int { max(requestedSize, staying.count) }
-    private var coming: Set<String> { Set(members.filter { isComing($0) }.map { $0.design.name }) }
+    private var coming: Set<String> { Set(members.filter { isComing($0) }.map { $0.definition.name }) }
 
     private func remaining(among machines: [MachineEntry]) -> [MachineEntry] {
-        let replaced = Set(machines.compactMap { $0.design.replaces })
-        return machines.filter { !leaving.contains($0.design.name) && !replaced.contains($0.design.name) }
+        let replaced = Set(machines.compactMap { $0.definition.replaces })
+        return machines.filter { !leaving.contains($0.definition.name) && !replaced.contains($0.definition.name) }
     }
 
     /// The number of requested machines that have no name yet.
     private var pending: Int { target - staying.count }
     private var idPrefix: String { "slipway:///\(spec.name)/" }
 
-    private func id(of machine: MachineEntry) -> String { machine.providerID ?? idPrefix + machine.design.name }
+    private func id(of machine: MachineEntry) -> String { machine.providerID ?? idPrefix + machine.definition.name }
     private func isComing(_ machine: MachineEntry) -> Bool { machine.hasNeverServed }
 
-    private func member(_ id: String) -> MachineEntry? { members.first { $0.providerID == id || idPrefix + $0.design.name == id } }
+    private func member(_ id: String) -> MachineEntry? { members.first { $0.providerID == id || idPrefix + $0.definition.name == id } }
     public func has(_ id: String) -> Bool { id.hasPrefix(idPrefix) || member(id) != nil }
 
     public var instances: [Instance] {
         let named = shown.map { machine -> Instance in
             var status: Status = isComing(machine) ? .creating : .running
-            if let failure, failed.contains(machine.design.name) { status = .failed(failure) }
-            return Instance(id: id(of: machine), status: leaving.contains(machine.design.name) ? .deleting : status)
+            if let failure, failed.contains(machine.definition.name) { status = .failed(failure) }
+            return Instance(id: id(of: machine), status: leaving.contains(machine.definition.name) ? .deleting : status)
         }
         // Placeholder instances are the protocol's only way to report a failed scale request.
         let isFull: Bool = staying.count + leaving.count >= spec.largestSize
@@ -96,7 +96,7 @@ public struct ScaledPool: Sendable {
     public mutating func track(_ spec: PoolSpec, of state: ClusterState, leaving begun: Set<String> = []) {
         self.spec = spec
         members = state.machines.values.filter { $0.pool == spec.name }.sorted { $0.ordinal < $1.ordinal }
-        leaving = leaving.union(begun).intersection(members.map { $0.design.name })
+        leaving = leaving.union(begun).intersection(members.map { $0.definition.name })
         // Cancel removals if `min` was raised.
         if staying.count < spec.count { leaving = [] }
         requestedSize = min(requestedSize, spec.largestSize)
@@ -126,7 +126,7 @@ public struct ScaledPool: Sendable {
         for tries in history.tries where tries.pool == spec.name {
             let names: Set<String>
             if tries.kind == .grow, tries.failure != nil {
-                names = coming.intersection(members.filter { $0.design.replaces == nil }.map { $0.design.name })
+                names = coming.intersection(members.filter { $0.definition.replaces == nil }.map { $0.definition.name })
             } else if !tries.kind.scales, let repair = history.unfinished.first(where: { $0.pool == tries.pool && $0.kind == tries.kind }) {
                 names = coming.intersection(repair.made)
                 successors.formUnion(names)
@@ -170,12 +170,12 @@ public struct ScaledPool: Sendable {
                 if Int(id.dropFirst(idPrefix.count)) != nil { unnamed += 1 }
                 continue
             }
-            let name = machine.design.name
+            let name = machine.definition.name
             if successors.contains(name) {
                 givenUp.insert(name)
                 continue
             }
-            guard !members.contains(where: { $0.design.replaces == name || $0.design.name == machine.design.replaces }) else {
+            guard !members.contains(where: { $0.definition.replaces == name || $0.definition.name == machine.definition.replaces }) else {
                 throw refusal("\(name) is part of a replacement")
             }
             guard !leaving.contains(name) else { continue }

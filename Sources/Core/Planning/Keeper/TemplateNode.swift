@@ -16,12 +16,12 @@ public struct TemplateNode: Sendable, Equatable {
         name = MachineName.text(cluster: cluster.name, pool: pool.name, zone: zone, ordinal: 0)
         let machine = DesiredMachine(
             name: name, pool: pool.name, zone: zone, role: .worker, ordinal: 0, instanceType: type.name, podCIDR: spec.network.podCIDR)
-        let design = DesiredNodes.node(for: machine, pool: pool, version: version, region: spec.cloud.place.region)
+        let definition = DesiredNodes.node(for: machine, pool: pool, version: version, region: spec.cloud.place.region)
         let ofKubelet = ["kubernetes.io/hostname": name, "kubernetes.io/os": "linux", "kubernetes.io/arch": architecture.rawValue]
-        labels = design.labels.merging(ofKubelet) { _, new in new }
+        labels = definition.labels.merging(ofKubelet) { _, new in new }
         // The volume driver adds this label to a real node.
         if let key = spec.cloud.provider.traits.volumeZoneLabel { labels[key] = zone }
-        taints = design.taints
+        taints = definition.taints
         let pods = NodeSettings(of: machine, in: spec).kubelet["maxPods"]?.number ?? 110
         func quantities(_ resources: ComputeResources) -> [String: String] {
             ["cpu": resources.cpuQuantity, "memory": resources.memoryQuantity, "pods": "\(pods)"]

@@ -31,8 +31,8 @@ extension Plan {
 
         for step in steps {
             switch step.action {
-            case .cloud(.createMachine(let design)):
-                if let old = design.replaces {
+            case .cloud(.createMachine(let definition)):
+                if let old = definition.replaces {
                     ask(step, about: old)
                 }
             case .cloud(.stopMachine) where precedesReplacement(step):
@@ -48,9 +48,9 @@ extension Plan {
     /// The name of the first new machine that replaces each old one.
     private var replacementsByOldName: [String: String] {
         var replacements: [String: String] = [:]
-        for design in newMachines {
-            guard let old = design.replaces, replacements[old] == nil else { continue }
-            replacements[old] = design.name
+        for definition in newMachines {
+            guard let old = definition.replaces, replacements[old] == nil else { continue }
+            replacements[old] = definition.name
         }
         return replacements
     }

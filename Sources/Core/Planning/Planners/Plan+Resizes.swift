@@ -5,9 +5,9 @@ extension Plan {
     public func resizedMachines(of state: ClusterState) -> [DesiredMachine] {
         steps.compactMap { step -> DesiredMachine? in
             guard case .cloud(.resizeMachine(let instanceType)) = step.action else { return nil }
-            guard var design = state.machines[step.address.name]?.design else { return nil }
-            design.instanceType = instanceType
-            return design
+            guard var definition = state.machines[step.address.name]?.definition else { return nil }
+            definition.instanceType = instanceType
+            return definition
         }
     }
 }

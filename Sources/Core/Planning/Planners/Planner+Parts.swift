@@ -27,7 +27,7 @@ extension Planner {
     /// Returns the machines that take this one's place, whether the plan creates them or an earlier run began to.
     private static func successors(of name: String, in pool: String?, _ plan: Plan, _ input: PlanningInput) -> [String] {
         let begun = input.state.machines.values.filter { $0.isNew == true || $0.replaces == name }
-        let candidates = (plan.newMachines + begun.map(\.design)).filter { $0.pool == pool }
+        let candidates = (plan.newMachines + begun.map(\.definition)).filter { $0.pool == pool }
         let named = candidates.filter { $0.replaces == name }
         guard named.isEmpty else { return named.map(\.name) }
 
@@ -112,7 +112,7 @@ extension Planner {
         let cause: String
         let hint: Advice
         if let host = entry.host {
-            let removal = spec.removalAdvice(forHostOf: entry.design)
+            let removal = spec.removalAdvice(forHostOf: entry.definition)
             cause = "its host is updated in place, and no spare host replaces it"
             hint = "to release \(host.address), \(removal), then update: \(slipway: "edit cluster \(name)")"
         } else {

@@ -249,7 +249,7 @@ private struct Patch {
         let controlPlaneServices = machine.role == .controlPlane ? NodeService.controlPlane : []
         let services = controlPlaneServices + input.desired.spec.network.nodeServices
         add(Address(.service, "\(machine.name)/start"), .machine(.startServices(services: services)))
-        add(node, .cluster(.admitNode(design: currentDesign(of: machine))))
+        add(node, .cluster(.admitNode(definition: currentDefinition(of: machine))))
         add(node, .cluster(.uncordonNode))
         add(node, .cluster(.validateNode))
         return last
@@ -288,10 +288,10 @@ private struct Patch {
     }
 
     /// Returns the node with the labels and taints that Slipway gave it last, so that a patch doesn't apply pending ones.
-    private func currentDesign(of machine: MachineEntry) -> DesiredNode {
-        guard let node = input.seen.nodes[machine.name] else { return input.content.node(machine.design) }
-        // Compared with a design that has none, all of them are stale.
-        let bare = DesiredNode(podCIDR: machine.design.podCIDR, labels: [:], taints: [])
+    private func currentDefinition(of machine: MachineEntry) -> DesiredNode {
+        guard let node = input.seen.nodes[machine.name] else { return input.content.node(machine.definition) }
+        // Compared with a definition that has none, all of them are stale.
+        let bare = DesiredNode(podCIDR: machine.definition.podCIDR, labels: [:], taints: [])
         let keys = Set(bare.staleLabels(on: node))
         let labels = node.labels.filter { keys.contains($0.key) }
         return DesiredNode(podCIDR: bare.podCIDR, labels: labels, taints: bare.staleTaints(on: node))

@@ -129,7 +129,7 @@ import Testing
         let controlPlaneNode = try #require(state.machines[Harness.controlPlaneNode])
         let content = try NodeContent.render(
             NodeContentInput(
-                cluster: state.identity, spec: state.desired.spec, machine: controlPlaneNode.design,
+                cluster: state.identity, spec: state.desired.spec, machine: controlPlaneNode.definition,
                 secretsVersion: secrets.versionID))
         func text(_ name: String) throws -> String {
             guard case .text(let text) = try #require(content.files.first { $0.path.hasSuffix(name) }).content else { return "" }

@@ -37,7 +37,8 @@ import Testing
             let uid = try await harness.uid
             let stray = MachineRequest(
                 cluster: ClusterIdentity(name: "demo", uid: uid),
-                design: Fixtures.design(name: "demo-nodes-a-9", zone: "local-a", role: .worker, instanceType: "local.small"), token: "t",
+                definition: Fixtures.definition(name: "demo-nodes-a-9", zone: "local-a", role: .worker, instanceType: "local.small"),
+                token: "t",
                 tags: [Tag.clusterUID: uid], hostKey: Secret(""), authorizedKeys: [], toolsCheck: "")
             _ = try await harness.simulator.createMachine(stray)
             _ = try await harness.delete()

@@ -96,7 +96,7 @@ import Testing
                     .apiServers.keys.sorted()
             }
             #expect(servers() == [])
-            for index in machines.indices where machines[index].name == Self.second { machines[index].design.role = .controlPlane }
+            for index in machines.indices where machines[index].name == Self.second { machines[index].definition.role = .controlPlane }
             #expect(servers() == [Harness.controlPlaneNode, Self.second])
         }
     }

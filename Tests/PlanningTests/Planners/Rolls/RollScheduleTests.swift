@@ -29,7 +29,7 @@ import Testing
 
         var serving: Int {
             let (machines, name) = (model.state.machines, pool.name)
-            return model.observation.cluster.nodes.count { !$0.unschedulable && machines[$0.name]?.design.pool == name && $0.isReady }
+            return model.observation.cluster.nodes.count { !$0.unschedulable && machines[$0.name]?.definition.pool == name && $0.isReady }
         }
 
         /// Stands in for the driver's check before a cordon, which `CordonTests` covers. This suite only tests the plan's guards.
@@ -55,7 +55,7 @@ import Testing
                 let started = schedule.next()
                 creating += started.count { $0.action.name == .createMachine }
                 running += started
-                let machines = model.state.machines.values.count { $0.design.pool == pool.name }
+                let machines = model.state.machines.values.count { $0.definition.pool == pool.name }
                 #expect(machines + creating <= maxMachines, "surge")
                 guard !running.isEmpty else { break }
                 let step = running.remove(at: Int.random(in: running.indices, using: &generator))

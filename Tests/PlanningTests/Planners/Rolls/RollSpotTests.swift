@@ -16,7 +16,7 @@ import Testing
     }
 
     private func desiredMachines(_ plan: Plan) -> [DesiredMachine] {
-        plan.steps.compactMap { step in if case .cloud(.createMachine(let design)) = step.action { design } else { nil } }
+        plan.steps.compactMap { step in if case .cloud(.createMachine(let definition)) = step.action { definition } else { nil } }
     }
 
     @Test func onlyMachinesOfASpotPoolAreSpot() throws {

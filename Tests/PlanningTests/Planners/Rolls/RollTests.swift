@@ -43,7 +43,9 @@ import Testing
             node.taints.append(taint)
         }
         let plan = try Planner.roll(model.input, .differing)
-        let kept = plan.steps.compactMap { step in if case .cluster(.admitNode(let design)) = step.action { design.kept } else { nil } }
+        let kept = plan.steps.compactMap { step in
+            if case .cluster(.admitNode(let definition)) = step.action { definition.kept } else { nil }
+        }
         #expect(kept == [CustomNodeMetadata(labels: ["disk": "ssd"])])
         #expect(plan.notes?.contains("kept from demo-nodes-a-1: label disk=ssd") == true, "\(plan.notes ?? [])")
         #expect(plan.notes?.contains { $0.hasPrefix("dropped with demo-nodes-a-1: taint \(taint)") } == true, "\(plan.notes ?? [])")
@@ -52,7 +54,7 @@ import Testing
     @Test func replacementGetsNewNameInSameZoneBeforeOldMachineIsDeleted() throws {
         let plan = try Planner.roll(Self.outdated(2, zones: ["local-a", "local-b"]).input, .differing)
         let desiredMachines = plan.steps.compactMap { step in
-            if case .cloud(.createMachine(let design)) = step.action { design } else { nil }
+            if case .cloud(.createMachine(let definition)) = step.action { definition } else { nil }
         }
         #expect(desiredMachines.map(\.name) == ["demo-nodes-a-3", "demo-nodes-b-4"])
         #expect(desiredMachines.map(\.replaces) == ["demo-nodes-a-1", "demo-nodes-b-2"])
@@ -146,11 +148,11 @@ import Testing
         model.node("demo-nodes-a-3") { $0.conditions = [.init(type: "Ready", status: "Unknown")] }
         let plan = try Planner.roll(model.input, .differing)
         let first = plan.steps.first { $0.action.name == .createMachine }
-        guard case .cloud(.createMachine(let design))? = first?.action else {
+        guard case .cloud(.createMachine(let definition))? = first?.action else {
             Issue.record("no machine is created")
             return
         }
-        #expect(design.replaces == "demo-nodes-a-3")
+        #expect(definition.replaces == "demo-nodes-a-3")
     }
 
     @Test func remainingUnhealthyMachinesUseUpTheBudget() throws {
@@ -249,11 +251,11 @@ import Testing
         for plan in [try model.plan(), try Planner.repair(model.input)] {
             #expect(!plan.steps.contains { $0.action.name == .drainNode })
             let created = plan.steps.first { $0.action.name == .createMachine }
-            guard case .cloud(.createMachine(let design))? = created?.action else {
+            guard case .cloud(.createMachine(let definition))? = created?.action else {
                 Issue.record("no machine is created")
                 continue
             }
-            #expect(design.name == "demo-nodes-a-3" && design.replaces == lost)
+            #expect(definition.name == "demo-nodes-a-3" && definition.replaces == lost)
         }
         try model.converge()
         #expect(model.state.machines.keys.sorted() == ["demo-control-plane-a-1", "demo-nodes-a-2", "demo-nodes-a-3"])

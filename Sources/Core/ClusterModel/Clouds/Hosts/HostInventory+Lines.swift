@@ -4,7 +4,7 @@ extension HostInventory {
     ///
     /// A wrong match can't harm a host: every login checks the host key, and every script checks the claim file.
     public func lines(among lines: [IPv4Address: HostSpec]) -> [IPv4Address: HostSpec] {
-        let all = members.values.sorted { $0.design.name < $1.design.name }
+        let all = members.values.sorted { $0.definition.name < $1.definition.name }
         let keys = Set(all.compactMap(\.hostKey))
         var found: [IPv4Address: HostSpec] = [:]
         var free = lines
@@ -45,7 +45,7 @@ extension HostInventory.Member {
     /// Returns nil if the machine is not an existing host.
     init?(_ entry: MachineEntry) {
         guard let host = entry.host else { return nil }
-        self.init(design: entry.design, host: host, address: entry.address, hostKey: host.hostKey ?? entry.hostKeyFingerprint)
+        self.init(definition: entry.definition, host: host, address: entry.address, hostKey: host.hostKey ?? entry.hostKeyFingerprint)
     }
 }
 

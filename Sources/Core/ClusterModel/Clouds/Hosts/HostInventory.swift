@@ -2,7 +2,7 @@
 public struct HostInventory: Sendable, Hashable {
     /// A host that is recorded as a machine in the state.
     public struct Member: Sendable, Hashable {
-        public var design: DesiredMachine
+        public var definition: DesiredMachine
         /// The host's entry in the spec, or its last known entry if that was removed.
         public var host: HostSpec
         /// The address at which other hosts reach this one. Nil until the host is claimed.
@@ -10,8 +10,8 @@ public struct HostInventory: Sendable, Hashable {
         /// The `SHA256:...` fingerprint of the host key at the time of the claim.
         public var hostKey: String?
 
-        public init(design: DesiredMachine, host: HostSpec, address: IPv4Address? = nil, hostKey: String? = nil) {
-            self.design = design
+        public init(definition: DesiredMachine, host: HostSpec, address: IPv4Address? = nil, hostKey: String? = nil) {
+            self.definition = definition
             self.host = host
             self.address = address
             self.hostKey = hostKey

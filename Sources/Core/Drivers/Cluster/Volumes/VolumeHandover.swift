@@ -103,7 +103,7 @@ package struct VolumeHandover {
             if candidates.contains(where: \.isReady) { try await beforeReplacing() }
             for candidate in candidates where candidate.isReady { try await adopt(candidate, noting: &record, context: context) }
             let waiting = candidates.filter { !$0.isReady }.map(\.waiting)
-            for volume in waiting { context.warn(state.warning(about: volume, on: machine.design).text) }
+            for volume in waiting { context.warn(state.warning(about: volume, on: machine.definition).text) }
             if waiting.isEmpty {
                 try await cluster.delete(record.object)
             } else if record.data.removeValue(forKey: "replacing") != nil {

@@ -23,7 +23,7 @@ extension Inspect {
 
     static func pools(of state: ClusterState) -> [PoolSummary] {
         let spec = state.desired.spec
-        let members = Dictionary(grouping: state.machines.values, by: \.design.pool)
+        let members = Dictionary(grouping: state.machines.values, by: \.definition.pool)
         let rollReasons = state.rollReasons
         func summary(_ name: String, count: Int, instanceType: String, zones: [String]) -> PoolSummary {
             let machines = members[name] ?? []

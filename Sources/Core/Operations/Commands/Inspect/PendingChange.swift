@@ -17,7 +17,7 @@ extension PendingChange {
             "in \(entry.pool) (\(reasons[entry.name]?.description ?? ""))"
         }
         return groups.sorted { $0.key < $1.key }.map { detail, entries in
-            PendingChange("roll", entries.map(\.design.name), detail, command: Plan.Intent.roll.rawValue)
+            PendingChange("roll", entries.map(\.definition.name), detail, command: Plan.Intent.roll.rawValue)
         }
     }
 
@@ -29,8 +29,8 @@ extension PendingChange {
 
     /// Summarizes an update's plan, counting each machine once.
     static func updates(in plan: Plan, state: ClusterState) -> [PendingChange] {
-        var pools = state.machines.mapValues(\.design.pool)
-        for design in plan.newMachines { pools[design.name] = design.pool }
+        var pools = state.machines.mapValues(\.definition.pool)
+        for definition in plan.newMachines { pools[definition.name] = definition.pool }
         // Checking whether an issuer is published takes cloud calls, which `status` doesn't make.
         let steps = plan.steps.filter { ![.publishIssuer, .useIssuer, .keepRecoveryKit].contains($0.action.name) }
         let actions = Dictionary(grouping: steps.filter { pools[$0.machineName] != nil }, by: \.machineName)

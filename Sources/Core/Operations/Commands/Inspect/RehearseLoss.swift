@@ -72,7 +72,7 @@ public struct RehearseLoss: Sendable {
 
     /// Logs in only to the control plane, because a worker's node says all that matters.
     private func observe(_ state: ClusterState, with clients: ClusterClients) async throws -> Observation {
-        var seen = try await clients.observe(state, only: Set(state.machines.controlPlane.map(\.design.name)))
+        var seen = try await clients.observe(state, only: Set(state.machines.controlPlane.map(\.definition.name)))
         guard seen.cluster.api.status == .ready else {
             if seen.cluster.api.status == .unreachable { seen.cluster.blockedAPI = await clients.blockedAPI(of: state) }
             return seen

@@ -13,9 +13,9 @@ struct RollChecks: Sendable {
     init(_ prober: Prober, plan: Plan, state: ClusterState, broken: Set<String>) {
         self.prober = prober
         self.broken = broken
-        let desiredMachines = state.machines.values.map(\.design) + plan.newMachines
+        let desiredMachines = state.machines.values.map(\.definition) + plan.newMachines
         var successors = Dictionary(
-            desiredMachines.compactMap { design in design.replaces.map { ($0, design.name) } }, uniquingKeysWith: { $1 })
+            desiredMachines.compactMap { definition in definition.replaces.map { ($0, definition.name) } }, uniquingKeysWith: { $1 })
         // A rerun may remove another machine than the one for which the earlier run created a replacement.
         let drained = plan.targets(of: .drainNode)
         let earlier = state.machines.values.filter {

@@ -30,7 +30,7 @@ extension LossAnalysis {
             let cloud = state.desired.spec.cloud
             let lacksOwnAddress = cloud.provider.traits.usesExistingHosts && cloud.settings.dnsName == nil
             addressHolder = seen.cloud.addressHolder
-            namedHost = lacksOwnAddress ? state.apiMachines.first?.design.name : nil
+            namedHost = lacksOwnAddress ? state.apiMachines.first?.definition.name : nil
         }
 
         func servesAPI(without lost: [String]) -> Bool { !apiServers.isSubset(of: lost) }
@@ -97,7 +97,7 @@ extension LossAnalysis {
 
     private func bastionFinding(_ loss: Loss) -> Finding? {
         guard state.desired.spec.hasBastion else { return nil }
-        guard loss.machines.contains(where: { state.machines[$0]?.design.role == .bastion }) else { return nil }
+        guard loss.machines.contains(where: { state.machines[$0]?.definition.role == .bastion }) else { return nil }
         return Finding(
             kind: .bastion, isOutage: false, subject: "the bastion",
             effect: "is lost, so Slipway can't log in to machines from outside the network",

@@ -58,7 +58,7 @@ extension LossAnalysis {
         guard loss.kind == .machine, let entry = state.machines[loss.name], entry.role == .worker else { return ownKey }
         guard let node = loss.nodes.first, nodes[node].isAdmitted, !entry.hasNeverServed else { return ownKey }
         guard nodes[node].annotations[KeeperObservation.exemptionAnnotation] == nil else { return ownKey }
-        return "worker \(entry.design.pool) \(entry.design.zone) \(entry.design.market == .spot)"
+        return "worker \(entry.definition.pool) \(entry.definition.zone) \(entry.definition.market == .spot)"
     }
 
     private func hasVolumesOnDisk(_ node: Int) -> Bool {
@@ -163,15 +163,15 @@ extension LossAnalysis {
         let machine = DesiredMachine(
             name: pool.name, pool: pool.name, zone: zone, role: .worker, ordinal: 0, instanceType: pool.instanceType,
             podCIDR: spec.network.podCIDR)
-        let design = DesiredNodes.node(for: machine, pool: pool, version: version, region: spec.cloud.place.region)
+        let definition = DesiredNodes.node(for: machine, pool: pool, version: version, region: spec.cloud.place.region)
 
         // Like the autoscaler, assume that a new node resembles an existing one.
         let member: NodeObservation? = poolMembers[pool.name].map { nodes[$0] }
         let sampleLabels = nodes.first?.labels ?? [:]
         var labels: [String: String] = member?.labels ?? sampleLabels.filter { $0.key.hasPrefix("kubernetes.io/") }
-        labels.merge(design.labels) { _, designed in designed }
+        labels.merge(definition.labels) { _, defined in defined }
         labels[Destinations.hostnameLabel] = ""
-        return NewNode(labels: labels, taints: design.taints, allocatable: member?.allocatable)
+        return NewNode(labels: labels, taints: definition.taints, allocatable: member?.allocatable)
     }
 }
 

@@ -26,10 +26,10 @@ extension Observation {
         var seen = self
         seen.cloud.machines.removeAll { names.contains($0.name) }
         for name in names.sorted() {
-            guard let design = state.machines[name]?.design else { continue }
+            guard let definition = state.machines[name]?.definition else { continue }
             seen.cloud.machines.append(
                 MachineRecord(
-                    name: name, providerID: name, zone: design.zone, role: design.role, instanceType: design.instanceType,
+                    name: name, providerID: name, zone: definition.zone, role: definition.role, instanceType: definition.instanceType,
                     address: IPv4Address(rawValue: 0), status: .running, tags: [:]))
         }
 

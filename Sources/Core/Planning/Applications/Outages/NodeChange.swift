@@ -7,11 +7,11 @@ public struct NodeChange: Sendable {
     private let oldLabels: [String: String]
     let labels: [String: String]
 
-    public init(of node: NodeObservation, to design: DesiredNode) {
-        let stale = design.staleLabels(on: node)
-        taints = design.taints.filter { $0.effect == .noExecute && !node.taints.contains($0) }
+    public init(of node: NodeObservation, to definition: DesiredNode) {
+        let stale = definition.staleLabels(on: node)
+        taints = definition.taints.filter { $0.effect == .noExecute && !node.taints.contains($0) }
         oldLabels = node.labels
-        labels = node.labels.filter { !stale.contains($0.key) }.merging(design.labels) { _, new in new }
+        labels = node.labels.filter { !stale.contains($0.key) }.merging(definition.labels) { _, new in new }
     }
 
     /// Whether no pod can be affected.
@@ -36,11 +36,11 @@ public struct NodeChange: Sendable {
 extension Plan {
     /// Returns the change of each of these nodes that the plan admits, by name.
     func nodeChanges(of nodes: [NodeObservation]) -> [String: NodeChange] {
-        let designs = admissions
+        let definitions = admissions
         var changes: [String: NodeChange] = [:]
         for node in nodes {
-            guard let design = designs[node.name], changes[node.name] == nil else { continue }
-            changes[node.name] = NodeChange(of: node, to: design)
+            guard let definition = definitions[node.name], changes[node.name] == nil else { continue }
+            changes[node.name] = NodeChange(of: node, to: definition)
         }
         return changes
     }

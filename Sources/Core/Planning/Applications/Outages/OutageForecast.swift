@@ -302,7 +302,7 @@ public struct OutageForecast {
         var rejected: [Application: (pods: [PodObservation], explanation: String)] = [:]
         for name in plan.targets(of: .installContent).sorted() where drains[name] == nil {
             guard let machine = state.machines[name], let node = nodes[name] else { continue }
-            let admission = KubeletAdmission(of: machine.design, in: spec)
+            let admission = KubeletAdmission(of: machine.definition, in: spec)
             guard let rejection = admission.rejection(among: podsByNode[name] ?? [], on: node) else { continue }
             for pod in rejection.pods {
                 let owner = pod.application ?? Application(namespace: pod.namespace, kind: "Pod", name: pod.name, apiVersion: "v1")

@@ -14,7 +14,7 @@ public struct ResizedPool: Sendable {
         var destinations = Destinations(after: input.plan, seen: input.seen)
         destinations.equip(input)
         let current = input.seen.cluster.nodes.map { node in
-            Destinations.Node(model: node, place: node.name, isOpen: node.takesPods, machine: input.state.machines[node.name]?.design)
+            Destinations.Node(model: node, place: node.name, isOpen: node.takesPods, machine: input.state.machines[node.name]?.definition)
         }
         let old = Dictionary(grouping: current, by: \.machine?.pool)
         let new = Dictionary(grouping: destinations.nodes, by: \.machine?.pool)

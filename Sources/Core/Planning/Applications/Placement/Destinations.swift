@@ -41,48 +41,48 @@ struct Destinations {
 
     init(after plan: Plan, seen: Observation) {
         let observed = seen.cluster.nodes.keyed(by: \.name)
-        let designs = plan.admissions
-        let deleted = plan.targets(of: .deleteNode).subtracting(designs.keys)
+        let definitions = plan.admissions
+        let deleted = plan.targets(of: .deleteNode).subtracting(definitions.keys)
         let stopped = Set(seen.cloud.machines.filter { $0.status != .running }.map(\.name))
         zones = observed.compactMapValues { $0.labels[DesiredNodes.zoneLabel] }
         let boundVolumes = seen.cluster.workload?.boundVolumes ?? []
         volumes = VolumeGroups(boundVolumes.applying(plan.volumeMoves ?? []))
 
         for node in seen.cluster.nodes where !deleted.contains(node.name) {
-            nodes.append(Self.keptNode(node, design: designs[node.name], isStopped: stopped.contains(node.name)))
+            nodes.append(Self.keptNode(node, definition: definitions[node.name], isStopped: stopped.contains(node.name)))
         }
 
         let replaced = Dictionary(plan.newMachines.map { ($0.name, $0.replaces) }, uniquingKeysWith: { first, _ in first })
         let predecessors = Dictionary(plan.lateSuccessors.map { ($0.value, $0.key) }, uniquingKeysWith: { first, _ in first })
         let sampleLabels = seen.cluster.nodes.first?.labels ?? [:]
         let commonLabels = sampleLabels.filter { ["kubernetes.io/os", Self.architectureLabel].contains($0.key) }
-        for (name, design) in designs.sorted(by: { $0.key < $1.key }) where observed[name] == nil {
+        for (name, definition) in definitions.sorted(by: { $0.key < $1.key }) where observed[name] == nil {
             // Kubelet and controllers add labels that the plan doesn't know, most likely those of the node that is replaced.
             let replacedName: String? = replaced[name] ?? nil
             var labels = replacedName.flatMap { observed[$0]?.labels } ?? commonLabels
             labels[Self.hostnameLabel] = name
-            labels.merge(design.labels) { _, designed in designed }
+            labels.merge(definition.labels) { _, defined in defined }
 
-            let model = NodeObservation(name: name, labels: labels, taints: design.taints)
+            let model = NodeObservation(name: name, labels: labels, taints: definition.taints)
             nodes.append(Node(model: model, place: predecessors[name] ?? name, isOpen: true, isNew: true))
         }
         reaches = reaches(among: nodes)
     }
 
-    /// - Parameter design: nil unless the plan admits the node again.
-    private static func keptNode(_ node: NodeObservation, design: DesiredNode?, isStopped: Bool) -> Node {
-        let staleTaints = design?.staleTaints(on: node) ?? []
+    /// - Parameter definition: nil unless the plan admits the node again.
+    private static func keptNode(_ node: NodeObservation, definition: DesiredNode?, isStopped: Bool) -> Node {
+        let staleTaints = definition?.staleTaints(on: node) ?? []
         let lastingTaints = node.taints.filter { taint in
             // Kubernetes derives its own taints from the node's condition.
             let isTemporary = taint.key.hasPrefix("node.kubernetes.io/") || taint == DesiredNode.startupTaint
             return !isTemporary && !staleTaints.contains(taint)
         }
         var model = node
-        model.labels = design.map { NodeChange(of: node, to: $0).labels } ?? node.labels
-        model.taints = lastingTaints + (design?.taints ?? [])
+        model.labels = definition.map { NodeChange(of: node, to: $0).labels } ?? node.labels
+        model.taints = lastingTaints + (definition?.taints ?? [])
 
         let isCordonedByHand = node.unschedulable && node.annotations[DesiredNode.cordonAnnotation] == nil
-        let willServe = design != nil || (node.isServing && !isStopped)
+        let willServe = definition != nil || (node.isServing && !isStopped)
         return Node(model: model, place: node.name, isOpen: willServe && !isCordonedByHand)
     }
 
@@ -92,7 +92,7 @@ struct Destinations {
         let changed = input.changedMachines.keyed(by: \.name)
         let samples = input.samples
         for (index, node) in nodes.enumerated() {
-            guard let machine = changed[node.model.name] ?? input.state.machines[node.model.name]?.design else { continue }
+            guard let machine = changed[node.model.name] ?? input.state.machines[node.model.name]?.definition else { continue }
             nodes[index].machine = machine
 
             let isNewOrResized = node.isNew || changed[machine.name] != nil
@@ -176,9 +176,9 @@ struct Destinations {
 extension Plan {
     /// The desired node of each machine that the plan admits.
     var admissions: [String: DesiredNode] {
-        steps.reduce(into: [:]) { designs, step in
-            if case .cluster(.admitNode(let design)) = step.action {
-                designs[step.address.name] = design
+        steps.reduce(into: [:]) { definitions, step in
+            if case .cluster(.admitNode(let definition)) = step.action {
+                definitions[step.address.name] = definition
             }
         }
     }
@@ -186,10 +186,10 @@ extension Plan {
     /// The replacements that are created only after their machine is deleted, by the name of that machine.
     public var lateSuccessors: [String: String] {
         steps.reduce(into: [:]) { successors, step in
-            guard case .cloud(.createMachine(let design)) = step.action, let old = design.replaces else { return }
+            guard case .cloud(.createMachine(let definition)) = step.action, let old = definition.replaces else { return }
             let deletion = Step.id(Address(.machine, old), .deleteMachine)
             guard step.after.contains(deletion) else { return }
-            successors[old] = design.name
+            successors[old] = definition.name
         }
     }
 }

@@ -76,7 +76,7 @@ struct RollLayout {
             let surge = replacements[node.name].flatMap { byPlace[$0] }
             turns.append(Turn(drained: nodes.count, surge: surge, successor: byPlace[node.name]))
 
-            let machine = input.state.machines[node.name]?.design
+            let machine = input.state.machines[node.name]?.definition
             nodes.append(Destinations.Node(model: node, place: node.name, isOpen: node.takesPods, machine: machine))
         }
     }

@@ -38,7 +38,7 @@ public struct VolumeMovePlanner {
         pods = (seen.cluster.workload?.pods ?? []).filter { $0.claims != nil && !$0.isFinished }
         let isDown = seen.machines { !$0.isWorking }.subtracting(plan.admissions.keys)
         nodes = Destinations(after: plan, seen: seen).nodes.filter { $0.isOpen && !isDown.contains($0.model.name) }
-        machines = (state.machines.values.map(\.design) + plan.newMachines).keyed(by: \.name)
+        machines = (state.machines.values.map(\.definition) + plan.newMachines).keyed(by: \.name)
         steps = plan.steps.keyed(by: \.id)
         volumes = (seen.cluster.workload?.boundVolumes ?? []).applying(moves)
     }

@@ -41,9 +41,9 @@ struct APIStage {
     private func startRuntimes(after prepared: StepsByMachine) -> [String: [String]] {
         guard !fleet.mark.isInitialised else { return [:] }
         var runtimes: [String: [String]] = [:]
-        for machine in fleet.all where !fleet.changedInPlace.contains(machine.design.name) {
+        for machine in fleet.all where !fleet.changedInPlace.contains(machine.definition.name) {
             let started = builder.start([.podBridge, .containerd], part: "runtime", on: machine, of: fleet, after: prepared[machine])
-            runtimes[machine.design.name] = started.map { [$0] } ?? prepared[machine]
+            runtimes[machine.definition.name] = started.map { [$0] } ?? prepared[machine]
         }
         return runtimes
     }
@@ -54,8 +54,8 @@ struct APIStage {
         let delivery = Delivery(fleet: fleet, builder: builder, network: network)
         let repairedOrJoining = fleet.controlPlane.filter { !fleet.isActiveMember($0) }
         var turn = membership + prepared.steps(of: repairedOrJoining)
-        for machine in fleet.controlPlane where fleet.isActiveMember(machine) && !fleet.changedInPlace.contains(machine.design.name) {
-            let digest = try fleet.input.content.specDigest(machine.design)
+        for machine in fleet.controlPlane where fleet.isActiveMember(machine) && !fleet.changedInPlace.contains(machine.definition.name) {
+            let digest = try fleet.input.content.specDigest(machine.definition)
             let before = prepared.steps(of: machine, or: network.prerequisites)
             let delivered = try delivery.deliver(to: machine, digest: digest, after: before, turn: turn, prepared: prepared)
             guard let delivered else { continue }

@@ -28,9 +28,9 @@ struct BastionSteps {
     }
 
     private func planLogin(to machine: MachineSituation) -> String? {
-        let name = machine.design.name
+        let name = machine.definition.name
         if machine.needsCreation {
-            return bringUp(machine.design, after: prerequisites)
+            return bringUp(machine.definition, after: prerequisites)
         }
         if machine.needsStart {
             let started = builder.add(
@@ -45,11 +45,11 @@ struct BastionSteps {
     /// Delivers the authorized keys, which are a bastion's only content. No step waits for this, because current logins keep working.
     private func deliverLogins(to machine: MachineSituation) {
         // Spec errors are reported when the nodes' content is planned.
-        guard let digest = try? fleet.input.content.specDigest(machine.design) else { return }
+        guard let digest = try? fleet.input.content.specDigest(machine.definition) else { return }
         let isDamaged = machine.facts?.damagedFiles.isEmpty == false
         guard machine.facts?.specDigest != digest || isDamaged else { return }
 
-        let host = Address(.host, machine.design.name)
+        let host = Address(.host, machine.definition.name)
         let connected = Step.id(host, .connect)
         builder.add(
             host, .machine(.installContent(specDigest: digest)),
@@ -71,11 +71,11 @@ struct BastionSteps {
         builder.removeMachine(swap.old, of: fleet, after: others + [ready], reason: swap.reason)
     }
 
-    private func bringUp(_ design: DesiredMachine, after: [String]) -> String {
+    private func bringUp(_ definition: DesiredMachine, after: [String]) -> String {
         let created = builder.add(
-            Address(.machine, design.name), .cloud(.createMachine(design: design)), after: after,
-            reason: Reason("bastion", new: design.instanceType))
-        return connect(design.name, after: [created], reason: Reason("login", new: "verified"))
+            Address(.machine, definition.name), .cloud(.createMachine(definition: definition)), after: after,
+            reason: Reason("bastion", new: definition.instanceType))
+        return connect(definition.name, after: [created], reason: Reason("login", new: "verified"))
     }
 
     private func connect(_ machine: String, after: [String], reason: Reason) -> String {

@@ -62,7 +62,7 @@ struct ControlPlaneRollStage {
 
     /// The workers that the plan starts or adds at once. Those of an upgrade, and those that reuse a pod range, come later.
     private var earlyWorkers: [String] {
-        let started = fleet.workers.filter(\.needsStart).map(\.design.name)
+        let started = fleet.workers.filter(\.needsStart).map(\.definition.name)
         guard !fleet.finishesUpgrade else { return started }
 
         let usedRanges = Set(fleet.input.state.machines.values.map(\.podCIDR))
@@ -71,21 +71,21 @@ struct ControlPlaneRollStage {
     }
 
     /// Plans a new control plane node from creation to validation. Its API server starts once its etcd is a voting member.
-    private func add(_ design: DesiredMachine, after: [String]) throws -> String {
-        let name = design.name
+    private func add(_ definition: DesiredMachine, after: [String]) throws -> String {
+        let name = definition.name
         let host = Address(.host, name)
         let created = builder.add(
-            Address(.machine, name), .cloud(.createMachine(design: design)), after: after,
-            reason: Reason("machine", new: design.instanceType))
+            Address(.machine, name), .cloud(.createMachine(definition: definition)), after: after,
+            reason: Reason("machine", new: definition.instanceType))
         let route = builder.add(
-            Address(.route, name), .cloud(.setRoute(podCIDR: design.podCIDR, machine: name)), after: [created],
-            reason: Reason("pod range", new: "\(design.podCIDR)"))
+            Address(.route, name), .cloud(.setRoute(podCIDR: definition.podCIDR, machine: name)), after: [created],
+            reason: Reason("pod range", new: "\(definition.podCIDR)"))
 
         let connected = builder.add(host, .machine(.connect), after: [created], reason: Reason("login", new: "verified"))
         let binaries = builder.add(
             host, .machine(.installBinaries(version: fleet.version)), after: [connected],
             reason: Reason("kubernetesVersion", new: "\(fleet.version)"))
-        let digest = try fleet.input.content.specDigest(design)
+        let digest = try fleet.input.content.specDigest(definition)
         let content = builder.add(
             host, .machine(.installContent(specDigest: digest)), after: [connected], reason: Reason("content", new: digest.abbreviated))
         RecoveryBundleSteps(fleet: fleet, builder: builder).keep(on: name, old: nil, after: [content])
@@ -97,26 +97,26 @@ struct ControlPlaneRollStage {
         let joined = builder.add(
             Address(.etcd, name), .etcd(.joinEtcd), after: beforeJoin, tokens: [.etcdMembership], guards: [.etcdQuorum],
             reason: Reason("etcd member", old: "none", new: "learner, then voter"))
-        return putInService(design, joined: joined, route: route)
+        return putInService(definition, joined: joined, route: route)
     }
 
     /// Starts a new member's services, then admits and validates its node. Returns the last step.
-    private func putInService(_ design: DesiredMachine, joined: String, route: String) -> String {
+    private func putInService(_ definition: DesiredMachine, joined: String, route: String) -> String {
         func start(_ services: [NodeService], part: String, after: [String]) -> String {
             builder.add(
-                Address(.service, "\(design.name)/\(part)"), .machine(.startServices(services: services)), after: after,
+                Address(.service, "\(definition.name)/\(part)"), .machine(.startServices(services: services)), after: after,
                 reason: Reason("services", new: "active"))
         }
         let api = start([.apiAddress, .apiserver], part: "api", after: [joined])
         let controllers = start([.controllerManager, .scheduler, .etcdBackup], part: "controllers", after: [api])
         let started = start(fleet.spec.network.nodeServices, part: "node", after: [api, route])
 
-        let node = Address(.node, design.name)
+        let node = Address(.node, definition.name)
         let admitted = builder.add(
-            node, .cluster(.admitNode(design: fleet.input.desiredNode(of: design))), after: [started],
+            node, .cluster(.admitNode(definition: fleet.input.desiredNode(of: definition))), after: [started],
             reason: Reason("node", new: "admitted"))
         return builder.add(
             node, .cluster(.validateNode), after: [controllers, admitted],
-            reason: Reason("control plane", new: "healthy before \(design.replaces ?? "another one") goes"))
+            reason: Reason("control plane", new: "healthy before \(definition.replaces ?? "another one") goes"))
     }
 }

@@ -71,10 +71,10 @@ struct Converge {
         for machine in fleet.all {
             try stage.planRoute(of: machine, &machines)
         }
-        for machine in fleet.controlPlane where names.contains(machine.design.name) {
+        for machine in fleet.controlPlane where names.contains(machine.definition.name) {
             try stage.planContent(of: [machine], &machines)
             builder.add(
-                Address(.service, "\(machine.design.name)/etcd"), .machine(.startEtcd),
+                Address(.service, "\(machine.definition.name)/etcd"), .machine(.startEtcd),
                 after: machines.prepared.steps(of: machine, or: network.prerequisites + network.bastions),
                 reason: Reason("etcd", old: "inactive", new: "says who its members are"))
         }

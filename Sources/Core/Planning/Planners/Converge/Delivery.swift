@@ -14,7 +14,7 @@ struct Delivery {
     func deliver(to machine: MachineSituation, digest: String, after: [String], turn: [String] = [], prepared: StepsByMachine) throws
         -> [String]?
     {
-        let host = Address(.host, machine.design.name)
+        let host = Address(.host, machine.definition.name)
         let binariesReason = try reasonForBinaries(on: machine)
         let contentReason = reasonForContent(on: machine, digest: digest)
         guard binariesReason != nil || contentReason != nil else { return nil }
@@ -37,17 +37,17 @@ struct Delivery {
             // On a new machine, files and binaries can be installed in parallel.
             let before = isNew(machine) ? [connected] : steps
             // This restarts services, so only one control plane node changes at a time and the API stays up.
-            let takesTurns = fleet.mark.isInitialised && machine.design.role == .controlPlane
+            let takesTurns = fleet.mark.isInitialised && machine.definition.role == .controlPlane
             let installed = builder.add(
                 host, .machine(.installContent(specDigest: digest)), after: before + turn,
-                tokens: takesTurns ? [.unavailable(pool: machine.design.pool)] : [],
+                tokens: takesTurns ? [.unavailable(pool: machine.definition.pool)] : [],
                 reason: fleet.settingsChange(of: machine)?.reason ?? contentReason)
             steps.append(installed)
         }
         return steps
     }
 
-    private func version(for machine: MachineSituation) -> KubernetesVersion { machine.design.version ?? fleet.version }
+    private func version(for machine: MachineSituation) -> KubernetesVersion { machine.definition.version ?? fleet.version }
 
     /// Returns whether nothing has been installed on the machine yet.
     private func isNew(_ machine: MachineSituation) -> Bool {
@@ -62,7 +62,7 @@ struct Delivery {
     private func reasonForBinaries(on machine: MachineSituation) throws -> Reason? {
         let facts = machine.facts
         let version = version(for: machine)
-        let companions = try fleet.companionBinaries(for: machine.design.role, version)
+        let companions = try fleet.companionBinaries(for: machine.definition.role, version)
         guard facts?.binaries == version else {
             let old = machine.existsWithoutFacts ? Reason.unknownValue : facts?.binaries.map { "\($0)" }
             return Reason("kubernetesVersion", old: old, new: "\(version)")
@@ -77,7 +77,7 @@ struct Delivery {
         let facts = machine.facts
         if let damaged = facts?.damagedFiles, !damaged.isEmpty {
             var old = "missing or \(Reason.damage): \(damaged.joined(separator: ", "))"
-            if NodeSettings(of: machine.design, in: fleet.spec).rerunsSetupScript(after: damaged) {
+            if NodeSettings(of: machine.definition, in: fleet.spec).rerunsSetupScript(after: damaged) {
                 old += "; runs setupScript"
             }
             return Reason("content", old: old, new: digest.abbreviated)
@@ -92,7 +92,7 @@ struct Delivery {
     /// Returns the steps that a machine's upload yields to. Uploads share one link, so a new control plane gets it first, and starts while
     /// the workers receive their binaries.
     private func uploads(before machine: MachineSituation, among prepared: StepsByMachine) -> [String] {
-        guard !fleet.mark.isInitialised, machine.design.role == .worker else { return [] }
+        guard !fleet.mark.isInitialised, machine.definition.role == .worker else { return [] }
         let uploadsShareLink = fleet.spec.assets.isFolder && !fleet.spec.cloud.provider.traits.sharesHost
         return uploadsShareLink ? prepared.steps(of: fleet.controlPlane) : []
     }

@@ -41,7 +41,7 @@ struct DownMachines {
         guard machine.condition.isRemovedFirst, entry.providerID != nil else { return false }
         // An unreachable host can't be released while the spec lists it, and its failure must not block the others.
         let isSilent = input.seen.machines[entry.name]?.isSilent == true
-        if isSilent, PoolHosts(entry.pool, of: input.desired.spec)?.lists(entry.design) == true {
+        if isSilent, PoolHosts(entry.pool, of: input.desired.spec)?.lists(entry.definition) == true {
             return false
         }
         // A machine that is still being set up has no pods.

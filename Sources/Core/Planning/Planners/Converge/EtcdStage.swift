@@ -17,7 +17,7 @@ struct EtcdStage {
     func plan(after machines: MachineSteps) -> EtcdSteps {
         var steps = EtcdSteps(prepared: machines.prepared)
         for machine in fleet.controlPlane where fleet.routesOpenPorts {
-            if let route = machines.routes[machine.design.name] {
+            if let route = machines.routes[machine.definition.name] {
                 steps.prepared.append(route, to: machine)
             }
         }
@@ -57,7 +57,7 @@ struct EtcdStage {
     }
 
     private func form(_ steps: inout EtcdSteps) {
-        let members = fleet.controlPlane.map(\.design.name)
+        let members = fleet.controlPlane.map(\.definition.name)
         let token = "\(fleet.name)-\(fleet.input.state.uid)"
         // An earlier run may have formed etcd with more machines. Delete those first, so that they don't keep that etcd alive.
         let surplus = (fleet.control.dead + fleet.control.leaving).map { Step.id(Address(.machine, $0.entry.name), .deleteMachine) }
@@ -102,18 +102,18 @@ struct EtcdStage {
     private func removeMembersWithoutData(_ steps: inout EtcdSteps) {
         let members = ControlPlaneRules.memberNames(fleet.input) ?? []
         let removal = ControlPlaneRemoval(fleet: fleet, builder: builder)
-        for machine in fleet.controlPlane where machine.facts?.hasEtcdData == false && members.contains(machine.design.name) {
+        for machine in fleet.controlPlane where machine.facts?.hasEtcdData == false && members.contains(machine.definition.name) {
             let reason = Reason("etcd member", old: "its data is gone")
-            let left = removal.leaveEtcd(machine.design.name, after: steps.membership + network.prerequisites, reason: reason)
+            let left = removal.leaveEtcd(machine.definition.name, after: steps.membership + network.prerequisites, reason: reason)
             steps.membership = [left]
         }
     }
 
     private func join(_ machine: MachineSituation, _ steps: inout EtcdSteps) {
-        let others = fleet.controlPlane.filter { $0.design.name != machine.design.name }
+        let others = fleet.controlPlane.filter { $0.definition.name != machine.definition.name }
         let before = steps.prepared[machine] + steps.membership + steps.prepared.steps(of: others)
         let joined = builder.add(
-            Address(.etcd, machine.design.name), .etcd(.joinEtcd), after: before,
+            Address(.etcd, machine.definition.name), .etcd(.joinEtcd), after: before,
             tokens: [.etcdMembership], guards: [.etcdQuorum], reason: Reason("etcd member", old: "none", new: "learner, then voter"))
         steps.membership = [joined]
         steps.prepared.append(joined, to: machine)

@@ -37,18 +37,18 @@ final class FleetSituation {
         self.version = version
 
         let machines = fleet.machines.map { MachineSituation($0, input: input) }
-        controlPlane = machines.filter { $0.design.role == .controlPlane }
+        controlPlane = machines.filter { $0.definition.role == .controlPlane }
         workers = machines.filter { machine in
-            let isLeftAlone = machine.isSilentWorker || input.unrepaired.contains(machine.design.name)
-            return machine.design.role == .worker && !isLeftAlone
+            let isLeftAlone = machine.isSilentWorker || input.unrepaired.contains(machine.definition.name)
+            return machine.definition.role == .worker && !isLeftAlone
         }
         silentWorkers = machines.filter(\.isSilentWorker)
         all = controlPlane + workers
-        situations = all.keyed(by: \.design.name)
+        situations = all.keyed(by: \.definition.name)
 
         var summaries: [String: [String: String]] = [:]
-        for machine in machines where summaries[machine.design.pool] == nil {
-            summaries[machine.design.pool] = NodeSettings(of: machine.design, in: spec).summary
+        for machine in machines where summaries[machine.definition.pool] == nil {
+            summaries[machine.definition.pool] = NodeSettings(of: machine.definition, in: spec).summary
         }
         settingsSummaries = summaries
 
@@ -74,17 +74,17 @@ final class FleetSituation {
         let silent = input.observation.cloud.silentMachines
         let catchUp: Advice? = all.contains(where: \.needsCreation) ? "\(slipway: "update cluster \(name) --yes")" : nil
         return (silentWorkers + controlPlane.filter(isHostDown)).map { machine in
-            let effect = machine.design.role == .worker ? " and is left as it is" : ", which blocks changes to the control plane"
+            let effect = machine.definition.role == .worker ? " and is left as it is" : ", which blocks changes to the control plane"
             let cause = machine.unreachable ?? "not checked"
             let advice = machine.entry.flatMap { input.state.adviceForSilentHost(of: $0, among: silent) }
-            return "\(machine.design.name) does not answer\(effect) (\(cause))\(advice, after: "; ")"
+            return "\(machine.definition.name) does not answer\(effect) (\(cause))\(advice, after: "; ")"
                 + "\(catchUp, after: "; once it is back, its pods reach those of the new hosts only after: ")"
         }
     }
 
     /// The remaining machines whose upgrade an earlier run started and didn't finish.
     var unfinishedUpgrades: [DesiredMachine] {
-        all.filter { $0.entry?.isUpgrading == true && !changedInPlace.contains($0.design.name) }.map(\.design)
+        all.filter { $0.entry?.isUpgrading == true && !changedInPlace.contains($0.definition.name) }.map(\.definition)
     }
 
     /// Returns the steps that finish the interrupted upgrades of workers. Omits unreachable workers, so that no step waits for them.
@@ -107,13 +107,13 @@ final class FleetSituation {
     func refuseUnknown() throws {
         let unknown = input.observation.cloud.machines.filter { $0.status == .unknown }
         guard !unknown.isEmpty else { return }
-        let names = Set(all.map(\.design.name) + control.leaving.map(\.entry.name) + bastions.kept.map(\.design.name))
+        let names = Set(all.map(\.definition.name) + control.leaving.map(\.entry.name) + bastions.kept.map(\.definition.name))
         try unknown.filter { names.contains($0.name) }.refuseUnknown()
     }
 
     /// Returns whether the machine is a voting member of etcd, and runs both etcd and the API server.
     func isActiveMember(_ machine: MachineSituation) -> Bool {
-        guard mark.isInitialised, machine.design.role == .controlPlane else { return false }
+        guard mark.isInitialised, machine.definition.role == .controlPlane else { return false }
         guard machine.isActive(.etcd), machine.isActive(.apiserver) else { return false }
         return !isJoining(machine)
     }
@@ -121,7 +121,7 @@ final class FleetSituation {
     /// Returns whether the machine is not yet a voting member.
     func isJoining(_ machine: MachineSituation) -> Bool {
         guard let members = ControlPlaneRules.members(input) else { return machine.entry?.providerID == nil }
-        guard let member = members.first(where: { $0.name == machine.design.name }) else { return true }
+        guard let member = members.first(where: { $0.name == machine.definition.name }) else { return true }
         if member.isLearner {
             return true
         }
@@ -142,9 +142,10 @@ final class FleetSituation {
     func settingsChange(of machine: MachineSituation) -> SettingsChange? {
         guard let facts = machine.facts else { return nil }
         let installed = facts.settings ?? [:]
-        guard installed != settingsSummaries[machine.design.pool] else { return nil }
+        guard installed != settingsSummaries[machine.definition.pool] else { return nil }
         return SettingsChange(
-            on: facts, to: NodeSettings(of: machine.design, in: spec), role: machine.design.role, nodeServices: spec.network.nodeServices)
+            on: facts, to: NodeSettings(of: machine.definition, in: spec), role: machine.definition.role,
+            nodeServices: spec.network.nodeServices)
     }
 
     /// Returns the services that can be stopped gracefully. Without a login, the only option is to leave the cloud's endpoint.

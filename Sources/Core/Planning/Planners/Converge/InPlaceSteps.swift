@@ -26,28 +26,28 @@ struct InPlaceSteps {
         }
 
         // The route comes first, because kubelet needs its pods to be reachable.
-        let route = routes[change.design.name]
+        let route = routes[change.definition.name]
         if let instanceType = change.instanceType {
             before = [resize(change, to: instanceType, after: before, takes: isDrained ? [] : takes, route: route)]
         } else if let route {
             before.append(route)
         }
 
-        let delivered = try deliver(to: change.design, after: before)
-        return returnToService(change.design, after: delivered)
+        let delivered = try deliver(to: change.definition, after: before)
+        return returnToService(change.definition, after: delivered)
     }
 
     /// Binaries are staged on all machines in parallel, and no machine is drained before its own have passed the check.
     private func stageBinaries(for change: InPlaceChange) -> String? {
         guard let old = change.machine.entry.version, change.machine.isReached else { return nil }
         return builder.add(
-            Address(.host, change.design.name), .machine(.stageBinaries(version: fleet.version)),
+            Address(.host, change.definition.name), .machine(.stageBinaries(version: fleet.version)),
             after: network.prerequisites + network.bastions,
             reason: Reason("kubernetesVersion", old: "\(old)", new: "\(fleet.version)"))
     }
 
     private func drain(_ change: InPlaceChange, pool: PoolSpec?, after: [String], takes: [Token], guards: [Guard]) -> String {
-        let node = Address(.node, change.design.name)
+        let node = Address(.node, change.definition.name)
         let reason = change.machine.reason
         let options = fleet.input.consents.options(keepingIn: pool)
         let cordoned = builder.add(node, .cluster(.cordonNode), after: after, takes: takes, guards: guards, reason: reason)
@@ -56,8 +56,8 @@ struct InPlaceSteps {
 
     /// Returns nil if no service can be stopped.
     private func stopServices(_ requested: [NodeService], for change: InPlaceChange, after drained: String) -> String? {
-        let design = change.design
-        let isControlPlane = design.role == .controlPlane
+        let definition = change.definition
+        let isControlPlane = definition.role == .controlPlane
         var services = fleet.stoppable(requested, on: change.machine)
         // The machine keeps running, so stop the services that a shutdown would have stopped.
         if change.instanceType == nil {
@@ -74,13 +74,13 @@ struct InPlaceSteps {
         // The check before the drain may be minutes old by now.
         let checksQuorum = isControlPlane && fleet.control.kept.count > 1
         return builder.add(
-            Address(.service, "\(design.name)/stop"), .machine(.stopServices(services: services)), after: [drained],
+            Address(.service, "\(definition.name)/stop"), .machine(.stopServices(services: services)), after: [drained],
             guards: checksQuorum ? [.etcdQuorum] : [], reason: Reason("services", old: "active", new: "inactive"))
     }
 
     /// Stops the machine, changes its type and starts it again. Returns the last step.
     private func resize(_ change: InPlaceChange, to instanceType: String, after: [String], takes: [Token], route: String?) -> String {
-        let machine = Address(.machine, change.design.name)
+        let machine = Address(.machine, change.definition.name)
         let reason = change.machine.reason
         let stopped = builder.add(machine, .cloud(.stopMachine), after: after, takes: takes, reason: reason)
         let resized = builder.add(machine, .cloud(.resizeMachine(instanceType: instanceType)), after: [stopped], reason: reason)
@@ -89,26 +89,26 @@ struct InPlaceSteps {
     }
 
     /// Delivers what differs, or only verifies the login if nothing does.
-    private func deliver(to design: DesiredMachine, after: [String]) throws -> [String] {
+    private func deliver(to definition: DesiredMachine, after: [String]) throws -> [String] {
         let delivery = Delivery(fleet: fleet, builder: builder, network: network)
-        let machine = MachineSituation(design, input: fleet.input)
-        let digest = try fleet.input.content.specDigest(design)
+        let machine = MachineSituation(definition, input: fleet.input)
+        let digest = try fleet.input.content.specDigest(definition)
         if let delivered = try delivery.deliver(to: machine, digest: digest, after: after, prepared: nodes.prepared) {
             return delivered
         }
-        return [builder.add(Address(.host, design.name), .machine(.connect), after: after, reason: Reason("login", new: "verified"))]
+        return [builder.add(Address(.host, definition.name), .machine(.connect), after: after, reason: Reason("login", new: "verified"))]
     }
 
     /// Starts all services, then admits, uncordons and validates the node. Returns the last step.
-    private func returnToService(_ design: DesiredMachine, after: [String]) -> String {
-        let name = design.name
-        let controlPlaneServices = design.role == .controlPlane ? NodeService.controlPlane : []
+    private func returnToService(_ definition: DesiredMachine, after: [String]) -> String {
+        let name = definition.name
+        let controlPlaneServices = definition.role == .controlPlane ? NodeService.controlPlane : []
         let services = controlPlaneServices + fleet.spec.network.nodeServices
         let active = builder.add(
             Address(.service, "\(name)/start"), .machine(.startServices(services: services)), after: after,
             reason: Reason("services", old: "inactive", new: "active"))
         let admitted = builder.add(
-            Address(.node, name), .cluster(.admitNode(design: fleet.input.content.node(design))), after: [active],
+            Address(.node, name), .cluster(.admitNode(definition: fleet.input.content.node(definition))), after: [active],
             reason: Reason("node", new: "verified again"))
         return reopen(name, after: [admitted])
     }
@@ -124,16 +124,16 @@ struct InPlaceSteps {
     /// - Returns: The last step of the last control plane machine among them, if there is one.
     func finishInterruptedUpgrades() -> [String] {
         var changed: [String] = []
-        for design in fleet.unfinishedUpgrades {
-            if design.role == .controlPlane {
+        for definition in fleet.unfinishedUpgrades {
+            if definition.role == .controlPlane {
                 let before = changed.isEmpty ? nodes.controlPlaneSettled : changed
-                changed = [reopen(design.name, after: before)]
+                changed = [reopen(definition.name, after: before)]
             } else {
                 var before = nodes.apiReady
-                if let admitted = builder.admission(of: design.name) {
+                if let admitted = builder.admission(of: definition.name) {
                     before.append(admitted)
                 }
-                _ = reopen(design.name, after: before)
+                _ = reopen(definition.name, after: before)
             }
         }
         return changed

@@ -29,23 +29,23 @@ struct MachineStage {
 
     func planCreation(of machine: MachineSituation, _ steps: inout MachineSteps) {
         guard machine.needsCreation else { return }
-        let design = machine.design
-        let hostAddress = design.host.map { "\($0.address)" }
+        let definition = machine.definition
+        let hostAddress = definition.host.map { "\($0.address)" }
         let created = builder.add(
-            Address(.machine, design.name), .cloud(.createMachine(design: design)), after: network.prerequisites,
-            reason: Reason("machine", new: hostAddress ?? design.instanceType))
+            Address(.machine, definition.name), .cloud(.createMachine(definition: definition)), after: network.prerequisites,
+            reason: Reason("machine", new: hostAddress ?? definition.instanceType))
         steps.prepared[machine] = [created]
     }
 
     /// Also starts the machine if it is stopped.
     func planRoute(of machine: MachineSituation, _ steps: inout MachineSteps) throws {
-        let design = machine.design
-        let lacksRoute = fleet.input.observation.cloud.routes[design.podCIDR.description] != design.name
-        if lacksRoute, let other = fleet.input.otherMachine(at: design.podCIDR, than: design.name) {
+        let definition = machine.definition
+        let lacksRoute = fleet.input.observation.cloud.routes[definition.podCIDR.description] != definition.name
+        if lacksRoute, let other = fleet.input.otherMachine(at: definition.podCIDR, than: definition.name) {
             throw SlipwayError(
-                .refused, at: Address(.route, design.name), doing: "planning",
-                cause: "its pod range \(design.podCIDR) is routed to \(other), which exists and has pods in that range",
-                hint: "replace it: \(slipway: "rolling-update cluster \(fleet.name) --machine \(design.name) --yes")")
+                .refused, at: Address(.route, definition.name), doing: "planning",
+                cause: "its pod range \(definition.podCIDR) is routed to \(other), which exists and has pods in that range",
+                hint: "replace it: \(slipway: "rolling-update cluster \(fleet.name) --machine \(definition.name) --yes")")
         }
 
         // The route comes first where it can, because kubelet starts at boot and must find its pods reachable. EC2 refuses a route to a
@@ -55,9 +55,9 @@ struct MachineStage {
             planStart(of: machine, &steps)
         }
         if lacksRoute {
-            steps.routes[design.name] = builder.add(
-                Address(.route, design.name), .cloud(.setRoute(podCIDR: design.podCIDR, machine: design.name)),
-                after: network.prerequisites + steps.prepared[machine], reason: Reason("pod range", new: "\(design.podCIDR)"))
+            steps.routes[definition.name] = builder.add(
+                Address(.route, definition.name), .cloud(.setRoute(podCIDR: definition.podCIDR, machine: definition.name)),
+                after: network.prerequisites + steps.prepared[machine], reason: Reason("pod range", new: "\(definition.podCIDR)"))
         }
         if machine.needsStart, !startsFirst {
             planStart(of: machine, &steps)
@@ -65,16 +65,16 @@ struct MachineStage {
     }
 
     private func planStart(of machine: MachineSituation, _ steps: inout MachineSteps) {
-        let design = machine.design
-        let address = Address(.machine, design.name)
+        let definition = machine.definition
+        let address = Address(.machine, definition.name)
         var before = network.prerequisites
-        if let route = steps.routes[design.name] {
+        if let route = steps.routes[definition.name] {
             before.append(route)
         }
-        if let old = machine.entry?.instanceType, old != design.instanceType {
+        if let old = machine.entry?.instanceType, old != definition.instanceType {
             let resized = builder.add(
-                address, .cloud(.resizeMachine(instanceType: design.instanceType)), after: network.prerequisites,
-                reason: Reason("instanceType", old: old, new: design.instanceType))
+                address, .cloud(.resizeMachine(instanceType: definition.instanceType)), after: network.prerequisites,
+                reason: Reason("instanceType", old: old, new: definition.instanceType))
             before.append(resized)
         }
         let started = builder.add(address, .cloud(.startMachine), after: before, reason: Reason("status", old: "stopped", new: "running"))
@@ -82,8 +82,8 @@ struct MachineStage {
     }
 
     func planContent(of machines: [MachineSituation], _ steps: inout MachineSteps) throws {
-        let machines = machines.filter { !fleet.changedInPlace.contains($0.design.name) }
-        let digests = fleet.input.content.specDigests(machines.map(\.design))
+        let machines = machines.filter { !fleet.changedInPlace.contains($0.definition.name) }
+        let digests = fleet.input.content.specDigests(machines.map(\.definition))
         for (machine, digest) in zip(machines, digests) {
             let before = steps.prepared.steps(of: machine, or: network.prerequisites)
             let delivered = try delivery.deliver(to: machine, digest: digest.get(), after: before, prepared: steps.prepared)
@@ -99,8 +99,8 @@ struct MachineStage {
         guard !services.isEmpty else { return try planContent(of: [machine], &steps) }
 
         let before = steps.prepared.steps(of: machine, or: network.prerequisites)
-        let address = Address(.service, "\(machine.design.name)/control-plane")
-        let digest = try fleet.input.content.specDigest(machine.design)
+        let address = Address(.service, "\(machine.definition.name)/control-plane")
+        let digest = try fleet.input.content.specDigest(machine.definition)
         let after = before + [Step.id(address, .stopServices)]
         guard let delivered = try delivery.deliver(to: machine, digest: digest, after: after, prepared: steps.prepared) else { return }
 

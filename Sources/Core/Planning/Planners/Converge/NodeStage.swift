@@ -22,8 +22,8 @@ struct NodeStage {
     func plan(routes: [String: String]) -> NodeSteps {
         var prepared = api.prepared
         var ready = api.ready + api.manifests
-        for machine in fleet.all where !fleet.changedInPlace.contains(machine.design.name) {
-            let admitted = admit(machine, route: routes[machine.design.name], &prepared)
+        for machine in fleet.all where !fleet.changedInPlace.contains(machine.definition.name) {
+            let admitted = admit(machine, route: routes[machine.definition.name], &prepared)
             // Add-ons don't wait for a machine that may never work again.
             if let admitted, !machine.isBroken, !fleet.isSilent(machine) {
                 ready.append(admitted)
@@ -33,7 +33,7 @@ struct NodeStage {
         var settled = network.prerequisites + etcd.membership + api.ready + api.manifests
         for machine in fleet.controlPlane {
             settled += prepared[machine]
-            if let admitted = builder.admission(of: machine.design.name) {
+            if let admitted = builder.admission(of: machine.definition.name) {
                 settled.append(admitted)
             }
         }
@@ -42,15 +42,15 @@ struct NodeStage {
 
     /// Returns nil if nothing changes on this machine, whatever happens to others.
     private func admit(_ machine: MachineSituation, route: String?, _ prepared: inout StepsByMachine) -> String? {
-        let design = machine.design
+        let definition = machine.definition
         var before = prepared[machine] + api.ready + api.manifests
         if let route {
             before.append(route)
         }
         startServices(on: machine, after: before, route: route, &prepared)
 
-        let wanted = fleet.input.desiredNode(of: design)
-        let handover = planHandover(to: design)
+        let wanted = fleet.input.desiredNode(of: definition)
+        let handover = planHandover(to: definition)
         let difference: Reason? =
             if let node = machine.node {
                 NodeDifference.first(wanted, node, providerID: machine.entry?.providerID) ?? handover
@@ -60,7 +60,7 @@ struct NodeStage {
         let hasOtherSteps = !prepared[machine].isEmpty || route != nil
         guard difference != nil || hasOtherSteps else { return nil }
         return builder.add(
-            Address(.node, design.name), .cluster(.admitNode(design: wanted)), after: before + prepared[machine],
+            Address(.node, definition.name), .cluster(.admitNode(definition: wanted)), after: before + prepared[machine],
             reason: difference ?? Reason("node", new: "verified again"))
     }
 
@@ -69,7 +69,7 @@ struct NodeStage {
             let started = builder.start(services, part: part, on: machine, of: fleet, after: after)
             prepared.append(started, to: machine)
         }
-        if let runtime = api.runtimes[machine.design.name] {
+        if let runtime = api.runtimes[machine.definition.name] {
             // Start kubelet in parallel with the API servers, because some releases spend their first five seconds searching for Docker.
             // The proxy doesn't wait for kubelet, because after a reboot kubelet waits for the proxy.
             start([.kubelet], part: "kubelet", after: runtime + [route, etcd.formed].compactMap(\.self))

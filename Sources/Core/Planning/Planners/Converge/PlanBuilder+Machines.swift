@@ -13,13 +13,13 @@ extension PlanBuilder {
     func start(_ services: [NodeService], part: String, on machine: MachineSituation, of fleet: FleetSituation, after: [String]) -> String?
     {
         // This machine is stopped through the cloud anyway, and all its services are started afterwards.
-        guard machine.unreachable == nil || !fleet.changedInPlace.contains(machine.design.name) else { return nil }
+        guard machine.unreachable == nil || !fleet.changedInPlace.contains(machine.definition.name) else { return nil }
 
         let startsAll = machine.needsStart || machine.lacksFacts
         let missing = startsAll ? services : services.filter { !machine.isActive($0) }
         guard !missing.isEmpty else { return nil }
         return add(
-            Address(.service, "\(machine.design.name)/\(part)"), .machine(.startServices(services: missing)), after: after,
+            Address(.service, "\(machine.definition.name)/\(part)"), .machine(.startServices(services: missing)), after: after,
             reason: Reason("services", old: machine.facts.map { statuses(missing, $0) }, new: "active"))
     }
 

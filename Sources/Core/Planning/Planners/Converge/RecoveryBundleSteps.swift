@@ -12,12 +12,12 @@ struct RecoveryBundleSteps {
             let old = machine.existsWithoutFacts ? Reason.unknownValue : machine.facts?.recoveryKit.map(\.abbreviated)
             // Run as soon as the login works and the other content is delivered.
             let after = contentOrLoginStep(of: machine).map { [$0] } ?? nodes.prepared.steps(of: machine, or: network.prerequisites)
-            keep(on: machine.design.name, old: old, after: after)
+            keep(on: machine.definition.name, old: old, after: after)
         }
     }
 
     private func contentOrLoginStep(of machine: MachineSituation) -> String? {
-        let host = Address(.host, machine.design.name)
+        let host = Address(.host, machine.definition.name)
         return [Step.id(host, .installContent), Step.id(host, .connect)].first(where: builder.contains)
     }
 

@@ -29,9 +29,9 @@ struct RestoreSteps {
         }
 
         let ready = try prepare(members, network: network)
-        let names = members.map(\.design.name)
+        let names = members.map(\.definition.name)
         builder.add(
-            Address(.etcd, fleet.name), .etcd(.restoreEtcd(backup: backup, machine: target.design.name, members: names)),
+            Address(.etcd, fleet.name), .etcd(.restoreEtcd(backup: backup, machine: target.definition.name, members: names)),
             after: ready, tokens: [.etcdMembership],
             reason: Reason("etcd's data", old: "all that was written since is lost", new: backup))
         if !EtcdBackup.raisesRevisions(fleet.version) {
@@ -42,7 +42,7 @@ struct RestoreSteps {
     /// Includes machines that were created but never recorded. Their planned steps adopt them.
     private func existingControlPlane() -> [MachineSituation] {
         let entries = fleet.input.state.machines.values.filter { $0.role == .controlPlane }.sorted { $0.name < $1.name }
-        let machines = entries.map { MachineSituation($0.design, input: fleet.input) }
+        let machines = entries.map { MachineSituation($0.definition, input: fleet.input) }
         return machines.filter { machine in
             guard let record = machine.record else { return false }
             return record.status != .terminated
@@ -78,11 +78,11 @@ struct RestoreSteps {
 
     private func refuse(silent: [MachineSituation]) throws {
         guard let first = silent.first else { return }
-        let hosts = silent.compactMap { $0.design.host?.address }
+        let hosts = silent.compactMap { $0.definition.host?.address }
         let reason = first.unreachable ?? "not checked"
         guard !hosts.isEmpty else {
             throw SlipwayError(
-                .unreachable, at: Address(.machine, first.design.name), doing: "planning the restore",
+                .unreachable, at: Address(.machine, first.definition.name), doing: "planning the restore",
                 cause: "the machine is running but does not answer (\(reason)): it may still be serving the old data",
                 hint: "fix it, or stop it in its cloud, and run the same command again to start it; if it never answers, delete it there: "
                     + "Slipway will replace it")
@@ -93,7 +93,7 @@ struct RestoreSteps {
         let verb = hosts.count > 1 ? "do" : "does"
         let pronoun = hosts.count > 1 ? "them" : "it"
         throw SlipwayError(
-            .unreachable, at: Address(.machine, first.design.name), doing: "planning the restore",
+            .unreachable, at: Address(.machine, first.definition.name), doing: "planning the restore",
             cause: "\(addresses) \(verb) not answer (\(reason)), and may still be serving the old data",
             hint: "bring \(pronoun) back, or correct an address that has changed; "
                 + "\(HostRemoval(fleet.spec).adviceIfGone(hosts)), then run: \(slipway: "\(restore) -f FILE"); "
@@ -117,13 +117,13 @@ struct RestoreSteps {
     /// Returns the machine to restore onto: the one with the oldest release, even if it has to be started first, because an older etcd
     /// can't join a newer one. Among equals, prefers the one that has the snapshot.
     private func target(among members: [MachineSituation], holder: String?) -> MachineSituation? {
-        func release(_ machine: MachineSituation) -> KubernetesVersion { machine.design.version ?? fleet.version }
+        func release(_ machine: MachineSituation) -> KubernetesVersion { machine.definition.version ?? fleet.version }
         let existing = members.filter { !$0.needsCreation }
         let oldestRelease = existing.map(release).min()
         let oldest = existing.filter { release($0) == oldestRelease }
         let answering = oldest.filter { $0.facts?.binaries != nil }
         let candidates = [answering, oldest].first { !$0.isEmpty } ?? members
-        return candidates.first { $0.design.name == holder } ?? candidates.first
+        return candidates.first { $0.definition.name == holder } ?? candidates.first
     }
 
     /// Stops kubelets and proxies, which would ignore the restored data as stale. They are started again with all other inactive services.

@@ -10,7 +10,7 @@ struct SettingsOrder {
     /// other steps are planned.
     func apply() {
         let controlPlaneSteps = fleet.controlPlane.flatMap(riskySteps)
-        let pools = Dictionary(grouping: fleet.workers, by: \.design.pool)
+        let pools = Dictionary(grouping: fleet.workers, by: \.definition.pool)
         for (_, machines) in pools.sorted(by: { $0.key < $1.key }) {
             let waiting = workersThatWait(among: machines)
             for (_, step) in waiting {
@@ -19,7 +19,7 @@ struct SettingsOrder {
 
             guard let canary = canary(among: machines, waiting: waiting.map(\.machine)) else { continue }
             let validated = validate(canary)
-            for (machine, step) in waiting where machine.design.name != canary.design.name {
+            for (machine, step) in waiting where machine.definition.name != canary.definition.name {
                 builder.amend(step) { $0.after.append(validated) }
             }
         }
@@ -27,11 +27,11 @@ struct SettingsOrder {
 
     private func validate(_ canary: MachineSituation) -> String {
         var before = nodes.apiReady + nodes.prepared[canary]
-        if let admitted = builder.admission(of: canary.design.name) {
+        if let admitted = builder.admission(of: canary.definition.name) {
             before.append(admitted)
         }
         return builder.add(
-            Address(.node, canary.design.name), .cluster(.validateNode), after: before,
+            Address(.node, canary.definition.name), .cluster(.validateNode), after: before,
             reason: Reason("node", new: "healthy before others follow"))
     }
 
@@ -50,7 +50,7 @@ struct SettingsOrder {
 
         let isPoolStopped: Bool = machines.allSatisfy(\.lacksFacts) && unseen.contains(where: \.machine.needsStart)
         guard isPoolStopped, unseen.count > 1, let first = machines.first else { return [] }
-        let hasSettings = !NodeSettings(of: first.design, in: fleet.spec).isEmpty
+        let hasSettings = !NodeSettings(of: first.definition, in: fleet.spec).isEmpty
         return hasSettings ? unseen : []
     }
 
@@ -75,7 +75,7 @@ struct SettingsOrder {
     }
 
     private func isValidatedByPlan(_ machine: MachineSituation) -> Bool {
-        builder.contains(Step.id(Address(.node, machine.design.name), .validateNode))
+        builder.contains(Step.id(Address(.node, machine.definition.name), .validateNode))
     }
 
     private func hasRiskyChange(_ machine: MachineSituation) -> Bool {
@@ -84,21 +84,21 @@ struct SettingsOrder {
 
     /// Returns the step that gives a machine other versions of its companions, such as containerd, if it keeps its Kubernetes release.
     private func repinning(of machine: MachineSituation) -> String? {
-        let version = machine.design.version ?? fleet.version
+        let version = machine.definition.version ?? fleet.version
         guard machine.facts?.binaries == version else { return nil }
-        let step = Step.id(Address(.host, machine.design.name), .installBinaries)
+        let step = Step.id(Address(.host, machine.definition.name), .installBinaries)
         return builder.contains(step) ? step : nil
     }
 
     /// Returns the steps that change the component versions or the settings of a machine that keeps running, in order.
     private func riskySteps(of machine: MachineSituation) -> [String] {
-        guard hasRiskyChange(machine), !fleet.changedInPlace.contains(machine.design.name) else { return [] }
+        guard hasRiskyChange(machine), !fleet.changedInPlace.contains(machine.definition.name) else { return [] }
         return [repinning(of: machine), contentStep(of: machine)].compactMap(\.self)
     }
 
     private func contentStep(of machine: MachineSituation) -> String? {
-        guard !fleet.changedInPlace.contains(machine.design.name) else { return nil }
-        let step = Step.id(Address(.host, machine.design.name), .installContent)
+        guard !fleet.changedInPlace.contains(machine.definition.name) else { return nil }
+        let step = Step.id(Address(.host, machine.definition.name), .installContent)
         return builder.contains(step) ? step : nil
     }
 }

@@ -5,8 +5,8 @@ struct StepsByMachine {
     private var steps: [String: [String]] = [:]
 
     subscript(machine: MachineSituation) -> [String] {
-        get { steps[machine.design.name] ?? [] }
-        set { steps[machine.design.name] = newValue }
+        get { steps[machine.definition.name] ?? [] }
+        set { steps[machine.definition.name] = newValue }
     }
 
     /// - Parameter fallback: The result for a machine without steps.
@@ -16,7 +16,7 @@ struct StepsByMachine {
 
     mutating func append(_ step: String?, to machine: MachineSituation) {
         if let step {
-            steps[machine.design.name, default: []].append(step)
+            steps[machine.definition.name, default: []].append(step)
         }
     }
 }

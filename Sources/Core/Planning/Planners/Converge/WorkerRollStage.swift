@@ -322,8 +322,8 @@ struct WorkerRollStage {
     /// Makes each new machine that reuses a pod range wait until the previous owner, with its node and route, is deleted.
     private func planReusedPodRanges() {
         let created: [DesiredMachine] = builder.steps.compactMap { step in
-            guard case .cloud(.createMachine(let design)) = step.action else { return nil }
-            return design
+            guard case .cloud(.createMachine(let definition)) = step.action else { return nil }
+            return definition
         }
         guard !created.isEmpty else { return }
 
@@ -332,11 +332,11 @@ struct WorkerRollStage {
             owners[entry.podCIDR, default: []].append(name)
         }
 
-        for design in created where fleet.input.state.machines[design.name] == nil {
-            let previousOwners = owners[design.podCIDR] ?? []
+        for definition in created where fleet.input.state.machines[definition.name] == nil {
+            let previousOwners = owners[definition.podCIDR] ?? []
             let deletions = previousOwners.map { deletion(of: $0) }.filter(builder.contains)
             guard !deletions.isEmpty else { continue }
-            builder.amend(creation(of: design.name)) { $0.after += deletions.sorted() }
+            builder.amend(creation(of: definition.name)) { $0.after += deletions.sorted() }
         }
     }
 

@@ -19,7 +19,7 @@ struct BastionChanges {
     /// - Throws: `.invalidSpec` when the pod range is used up.
     init(_ input: PlanningInput, scope: ChangeScope, ranges: inout PodRanges) throws {
         let entries = input.state.machines.bastions.sorted { $0.ordinal < $1.ordinal }
-        var bastions = entries.map { MachineSituation($0.design, input: input) }
+        var bastions = entries.map { MachineSituation($0.definition, input: input) }
         removeLost(from: &bastions)
 
         if let type = input.desired.spec.cloud.settings.bastionType {
@@ -55,7 +55,7 @@ struct BastionChanges {
         let zones = input.desired.spec.controlPlane.zones
         for entry in bastions.compactMap(\.entry) where input.isSuperseded(entry, by: [type], in: zones) {
             leaving.append((entry, Reason("bastion", old: "never created")))
-            bastions.removeAll { $0.design.name == entry.name }
+            bastions.removeAll { $0.definition.name == entry.name }
         }
     }
 
@@ -77,7 +77,7 @@ struct BastionChanges {
         let zones = spec.controlPlane.zones
         var allocator = MachineAllocator(
             MachineRole.bastionPool, role: .bastion, zones: zones, instanceType: type, input: input,
-            occupied: kept.map(\.design.zone))
+            occupied: kept.map(\.definition.zone))
         guard !kept.isEmpty else {
             added.append(try allocator.next(zone: zones.first, after: .noMachine, ranges: &ranges))
             return
@@ -89,9 +89,9 @@ struct BastionChanges {
         guard let reason = selection.reason(old, differs: differs) else { return }
 
         let zone = zones.contains(old.zone) ? old.zone : zones.first
-        var design = try allocator.next(zone: zone, after: .noMachine, ranges: &ranges)
-        design.replaces = old.name
-        swap = (old: old, reason: reason, new: design)
+        var definition = try allocator.next(zone: zone, after: .noMachine, ranges: &ranges)
+        definition.replaces = old.name
+        swap = (old: old, reason: reason, new: definition)
     }
 
     /// Returns whether nodes are running while the bastion that logins use is missing or doesn't work.
@@ -102,7 +102,7 @@ struct BastionChanges {
         }
         guard hasRunningNode else { return false }
         guard let inUse = bastions.first(where: { $0.loginAddress != nil }) else { return true }
-        return !MachineSituation(inUse.design, input: input).acceptsLogins
+        return !MachineSituation(inUse.definition, input: input).acceptsLogins
     }
 
     private static let replacement = Reason("bastion", old: "replaced")

@@ -36,7 +36,7 @@ struct ControlPlaneChanges {
         let context = Context(input, scope: scope)
         var staying = context.remaining
         guard scope != .start else {
-            kept = staying.filter { $0.providerID != nil }.map(\.design)
+            kept = staying.filter { $0.providerID != nil }.map(\.definition)
             return
         }
 
@@ -46,7 +46,7 @@ struct ControlPlaneChanges {
         }
         try removeSurplus(from: &staying, context, ranges: &ranges)
         removeUnfinished(from: &staying, context, ranges: &ranges)
-        kept = staying.map(\.design)
+        kept = staying.map(\.definition)
         deferSurplusUntilRepaired(in: staying, context)
 
         var allocator = MachineAllocator(
@@ -150,12 +150,12 @@ struct ControlPlaneChanges {
 
         let wanted = scope == .repair ? min(context.lost.count, missing) : missing
         for _ in 0..<min(allocator.room, wanted) {
-            var design = try allocator.next(ranges: &ranges)
+            var definition = try allocator.next(ranges: &ranges)
             // Only a rolling update starts an upgrade. Once it has started, an older etcd may no longer be able to join.
             if !scope.isRoll, state.etcd.isInitialised {
-                design.version = state.releaseBeforeUpgrade
+                definition.version = state.releaseBeforeUpgrade
             }
-            added.append(design)
+            added.append(definition)
         }
     }
 
@@ -207,17 +207,17 @@ struct ControlPlaneChanges {
         }
 
         let zone = allocator.zone(replacing: entry, input: context.input)
-        var design = try allocator.next(zone: zone, after: isDead ? .lost : .replaced, ranges: &ranges)
-        design.replaces = entry.name
+        var definition = try allocator.next(zone: zone, after: isDead ? .lost : .replaced, ranges: &ranges)
+        definition.replaces = entry.name
 
         if isDead {
             kept.removeAll { $0.name == entry.name }
             dead.append(old)
-            added.append(design)
+            added.append(definition)
             return
         }
 
-        swaps.append(Swap(old: old, new: design, style: .surge))
+        swaps.append(Swap(old: old, new: definition, style: .surge))
         ranges.release(entry.podCIDR, by: .replaced)
         // Its repair may never succeed, so its replacement must not wait for that.
         let isDegraded = old.condition.isBroken || (old.condition.runsPods && old.condition.awaitsRepair)
@@ -258,7 +258,7 @@ struct ControlPlaneChanges {
 
         kept = kept.map { $0.name == entry.name ? change.started : $0 }
         outdated.removeAll { $0.name == entry.name }
-        if change.started != change.design {
+        if change.started != change.definition {
             deferral = .machineNotRunning
         }
     }
@@ -375,7 +375,7 @@ private struct Context {
         return isStopped && members == nil && ControlPlaneRules.mark(input).isInitialised
     }
 
-    func isUnlisted(_ entry: MachineEntry) -> Bool { hosts?.lists(entry.design) == false }
+    func isUnlisted(_ entry: MachineEntry) -> Bool { hosts?.lists(entry.definition) == false }
 
     /// Returns the field in which the machine differs from the spec.
     func difference(_ entry: MachineEntry) -> Reason? { Outdated.reason(entry, spec, input.desired.spec) }
@@ -388,6 +388,6 @@ private struct Context {
     }
 
     func retirement(_ entry: MachineEntry, _ reason: Reason) -> Retirement {
-        Retirement(MachineSituation(entry.design, input: input), entry, reason: reason)
+        Retirement(MachineSituation(entry.definition, input: input), entry, reason: reason)
     }
 }

@@ -14,7 +14,7 @@ extension Fleet {
 
         // Replacements that are removed while the machines they were to replace stay.
         let undone: [MachineEntry] = unselected.filter { entry in
-            guard let old = entry.design.replaces else { return false }
+            guard let old = entry.definition.replaces else { return false }
             return input.state.machines[old] != nil && !leavingNames.contains(old)
         }
         let surplus: Set<String> = Set(unselected.map(\.name)).subtracting(undone.map(\.name))

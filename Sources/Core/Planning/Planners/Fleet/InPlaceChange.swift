@@ -38,19 +38,19 @@ struct InPlaceChange {
     }
 
     /// The machine after the change.
-    var design: DesiredMachine {
-        var design = machine.entry.design
-        design.instanceType = instanceType ?? design.instanceType
-        design.version = nil
-        return design
+    var definition: DesiredMachine {
+        var definition = machine.entry.definition
+        definition.instanceType = instanceType ?? definition.instanceType
+        definition.version = nil
+        return definition
     }
 
     /// The machine after its start, if the change has to wait for that.
     var started: DesiredMachine {
-        var design = machine.entry.design
+        var definition = machine.entry.definition
         if machine.method == .unlist, let instanceType {
-            design.instanceType = instanceType
+            definition.instanceType = instanceType
         }
-        return design
+        return definition
     }
 }

@@ -109,11 +109,11 @@ struct MachineAllocator {
         lastOrdinal += 1
         let name = MachineName.text(cluster: cluster, pool: pool, zone: chosen, ordinal: lastOrdinal)
         let range = try ranges.take(after: predecessors, remedy: remedy(predecessors))
-        var design = DesiredMachine(
+        var definition = DesiredMachine(
             name: name, pool: pool, zone: chosen, role: role, ordinal: lastOrdinal, instanceType: instanceType, market: market,
             podCIDR: range)
-        design.host = host
-        return design
+        definition.host = host
+        return definition
     }
 
     private var emptiestZone: String? {

@@ -63,7 +63,7 @@ struct PoolChanges {
         // Each step below takes the machines that it deals with out of `members`. The rest stay as they are.
         var members = all.filter { !$0.situation.isLost }
         guard scope != .start else {
-            kept = members.filter { $0.entry.providerID != nil }.map(\.situation.design)
+            kept = members.filter { $0.entry.providerID != nil }.map(\.situation.definition)
             return
         }
 
@@ -93,7 +93,7 @@ struct PoolChanges {
                 try roll(&members, selection: selection, spec: spec, input: input, allocator: &allocator, ranges: &ranges)
             }
         }
-        kept = members.map(\.situation.design) + changes.map(\.design) + started
+        kept = members.map(\.situation.definition) + changes.map(\.definition) + started
     }
 
     // MARK: Removing machines
@@ -121,7 +121,7 @@ struct PoolChanges {
         let poolHosts = PoolHosts(pool, of: input.desired.spec)
         let clusterHosts = input.desired.spec.listedHosts
         func isUnlisted(_ member: PoolMember) -> Bool {
-            poolHosts?.lists(member.entry.design) != true
+            poolHosts?.lists(member.entry.definition) != true
         }
         func rejoins(_ member: PoolMember) -> Bool {
             guard member.isCreated, let host = member.entry.host else { return false }
@@ -237,12 +237,12 @@ struct PoolChanges {
 
         // In an autoscaled pool, a new machine increases the size unless it replaces a lost one, from any zone, that has no replacement
         // yet.
-        func group(of design: DesiredMachine) -> String {
-            spec.scales ? "" : design.zone
+        func group(of definition: DesiredMachine) -> String {
+            spec.scales ? "" : definition.zone
         }
-        let alreadyReplaced: Set<String> = spec.scales ? Set(all.compactMap(\.entry.design.replaces)) : []
-        let lostToReplace: [DesiredMachine] = lost.reversed().map(\.entry.design).filter { design in
-            !alreadyReplaced.contains(design.name) && !input.unreplaced.contains(design.name)
+        let alreadyReplaced: Set<String> = spec.scales ? Set(all.compactMap(\.entry.definition.replaces)) : []
+        let lostToReplace: [DesiredMachine] = lost.reversed().map(\.entry.definition).filter { definition in
+            !alreadyReplaced.contains(definition.name) && !input.unreplaced.contains(definition.name)
         }
         var lostByGroup = Dictionary(grouping: lostToReplace, by: group(of:))
 
@@ -254,22 +254,22 @@ struct PoolChanges {
 
         let wanted = scope == .repair ? min(lost.count, missing) : missing
         for index in 0..<min(allocator.room, wanted) {
-            var design = try allocator.next(ranges: &ranges)
-            design.replaces = lostByGroup[group(of: design)]?.popLast()?.name
+            var definition = try allocator.next(ranges: &ranges)
+            definition.replaces = lostByGroup[group(of: definition)]?.popLast()?.name
 
             // The first new machines fill the existing vacancies.
             let stillMissing = missing - index
-            if design.replaces == nil, stillMissing <= unlistedToReplace.count {
-                design.replaces = unlistedToReplace.popLast()
+            if definition.replaces == nil, stillMissing <= unlistedToReplace.count {
+                definition.replaces = unlistedToReplace.popLast()
             }
-            added.append(design)
+            added.append(definition)
         }
     }
 
     /// Returns the names of the machines in `leaving` whose hosts the pool no longer lists.
     private func leavingUnlistedHosts(input: PlanningInput) -> [String] {
         guard let hosts = PoolHosts(pool, of: input.desired.spec) else { return [] }
-        return leaving.map(\.entry.design).filter { !hosts.lists($0) }.map(\.name)
+        return leaving.map(\.entry.definition).filter { !hosts.lists($0) }.map(\.name)
     }
 
     // MARK: Rolling machines
@@ -383,7 +383,7 @@ struct PoolChanges {
             changes.append(change)
         case .afterStart:
             started.append(change.started)
-            if change.started != change.design {
+            if change.started != change.definition {
                 deferral = .machineNotRunning
             }
         case .never:

@@ -22,12 +22,12 @@ final class PoolMember {
         for (name, entry) in input.state.machines where entry.pool == pool && !input.discarded.contains(name) {
             members.append(PoolMember(entry, spec: spec, input: input))
         }
-        members.sort { $0.entry.design.ordinal < $1.entry.design.ordinal }
+        members.sort { $0.entry.definition.ordinal < $1.entry.definition.ordinal }
         return members
     }
 
     private init(_ entry: MachineEntry, spec: PoolSpec?, input: PlanningInput) {
-        let situation = MachineSituation(entry.design, input: input)
+        let situation = MachineSituation(entry.definition, input: input)
         self.entry = entry
         self.situation = situation
 

@@ -27,12 +27,12 @@ struct PoolSurplus {
     /// Chooses one machine to remove from each pair of a machine and its replacement. An autoscaled pool counts a pair as one, so removing
     /// a third machine instead would shrink it permanently.
     private func oneOfEachPair(in members: [PoolMember]) -> [PoolMember] {
-        var remaining: [String: PoolMember] = members.keyed(by: \.entry.design.name)
+        var remaining: [String: PoolMember] = members.keyed(by: \.entry.definition.name)
         var victims: [PoolMember] = []
         for successor in members {
-            guard let name = successor.entry.design.replaces, let old = remaining[name] else { continue }
+            guard let name = successor.entry.definition.replaces, let old = remaining[name] else { continue }
             for victim in lowestRanked(of: [old, successor], keeping: 1) {
-                remaining[victim.entry.design.name] = nil
+                remaining[victim.entry.definition.name] = nil
                 victims.append(victim)
             }
         }

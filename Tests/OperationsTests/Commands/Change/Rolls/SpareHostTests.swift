@@ -67,7 +67,7 @@ import Testing
 
     /// Returns the workers' host numbers, oldest worker first.
     private func workerHosts(_ harness: Harness) async throws -> [Int] {
-        let desiredMachines: [DesiredMachine] = try await harness.state().machines.values.map(\.design)
+        let desiredMachines: [DesiredMachine] = try await harness.state().machines.values.map(\.definition)
         let workers = desiredMachines.filter { $0.role == .worker }.sorted { $0.name < $1.name }
         return workers.compactMap(\.host).map { Int($0.address.rawValue & 255) }
     }

@@ -22,7 +22,7 @@ import Testing
     private static let made = CreatedCluster(spec(1))
 
     private func workers(_ harness: Harness) async throws -> [String] {
-        let desiredMachines: [DesiredMachine] = try await harness.state().machines.values.map(\.design)
+        let desiredMachines: [DesiredMachine] = try await harness.state().machines.values.map(\.definition)
         return desiredMachines.filter { $0.role == .worker }.map { "\($0.name) \($0.instanceType)" }.sorted()
     }
 
