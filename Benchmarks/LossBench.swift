@@ -56,7 +56,7 @@ enum LossBench {
     }
 
     private static func digest(_ cluster: SettledCluster) -> String {
-        cluster.observation.hosts.values.compactMap { $0.facts?.recoveryKit }.first ?? ""
+        cluster.observation.hosts.values.compactMap { $0.facts?.recoveryDigest }.first ?? ""
     }
 
     /// Returns a cluster whose workers are about 80% full, so that a machine's pods fit elsewhere and a zone's don't.

@@ -76,7 +76,7 @@ struct SettledCluster {
                 specDigest: try content.specDigest(definition), binaries: state.desired.spec.kubernetesVersion,
                 services: Dictionary(uniqueKeysWithValues: services.map { ($0, "active") }), hasEtcdData: definition.role == .controlPlane,
                 bootID: "boot-1", certificatesUntil: Int(Self.now.timeIntervalSince1970) + 365 * 86400,
-                recoveryKit: definition.role == .controlPlane ? content.recoveryDigest : nil))
+                recoveryDigest: definition.role == .controlPlane ? content.recoveryDigest : nil))
         let wanted = content.node(definition)
         observation.cluster.nodes.append(
             NodeObservation(

@@ -71,7 +71,7 @@ import Testing
         #expect(try RecoveryBundle(Secret(read.output)) == bundle())
         #expect(try FileManager.default.contentsOfDirectory(atPath: folder.path).sorted() == ["recovery.json", "recovery.sha256"])
         let observed = try await Shell.run(local(ObservationScript.text))
-        #expect(try ObservationScript.facts(from: observed.output).recoveryKit == digest(bundle()))
+        #expect(try ObservationScript.facts(from: observed.output).recoveryDigest == digest(bundle()))
     }
 
     @Test func truncatedBundleIsNotStored() async throws {
@@ -89,7 +89,7 @@ import Testing
         #expect(try await Shell.run(local(RecoveryBundle.readScript.text)).status == 4)
         #expect(try await Shell.run(local(RecoveryBundle.digestScript.text)).output == "")
         let observed = try await Shell.run(local(ObservationScript.text))
-        #expect(try ObservationScript.facts(from: observed.output).recoveryKit == nil)
+        #expect(try ObservationScript.facts(from: observed.output).recoveryDigest == nil)
         #expect(try await store(bundle()).status == 0)
         #expect(try await Shell.run(local(RecoveryBundle.readScript.text)).status == 0)
     }

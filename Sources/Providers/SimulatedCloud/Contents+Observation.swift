@@ -33,7 +33,7 @@ extension Simulator.Contents {
                 machine.secrets = facts.secrets?.description
                 machine.release = facts.release
                 machine.settingsSummary = facts.settings.map(NodeSettings.encoded(summary:))
-                machine.recoveryDigest = facts.recoveryKit
+                machine.recoveryDigest = facts.recoveryDigest
                 machine.hasPauseImage = facts.services[.kubelet] == "active"
             } else if case .initialised = state.etcd {
                 let services = record.role == .controlPlane ? NodeService.allCases : NodeService.node

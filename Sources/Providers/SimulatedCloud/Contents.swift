@@ -117,7 +117,7 @@ extension Simulator {
         /// The imported add-on images.
         public var images: Set<String>?
         /// The recovery bundle, which is never written to a file, and its digest.
-        public var recoveryKit = InMemory<Secret>()
+        public var recoveryBundle = InMemory<Secret>()
         public var recoveryDigest: String?
         public var boots = 1
         /// The packages that have an upgrade. One whose name starts with `linux-image` needs a reboot, and `broken` fails to install.

@@ -108,10 +108,10 @@ enum MachineScript {
             machine.settings = input.isEmpty ? nil : String(decoding: input, as: UTF8.self)
             machine.damagedFiles = []
         case .storeRecoveryBundle(let digest):
-            machine.recoveryKit.value = Secret(input)
+            machine.recoveryBundle.value = Secret(input)
             machine.recoveryDigest = digest
         case .readRecoveryBundle:
-            guard let bundle = machine.recoveryKit.value else { return .exit(3) }
+            guard let bundle = machine.recoveryBundle.value else { return .exit(3) }
             return HostResult(exitStatus: 0, output: bundle.reveal(), errorOutput: [])
         case .readRecoveryDigest: return .success(machine.recoveryDigest.map { $0 + "\n" } ?? "")
 

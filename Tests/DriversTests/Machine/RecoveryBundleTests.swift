@@ -16,7 +16,7 @@ import Testing
         let driver = MachineDriver(
             login: MachineLogin(hosts: hosts, secretsCache: secretsCache), assets: { _, _ in FakeAssets() }, secretsCache: secretsCache)
         return try await driver.perform(
-            Sample.step(.host, Sample.controlPlaneNode, .machine(.keepRecoveryKit(digest: "planned"))), in: harness.context)
+            Sample.step(.host, Sample.controlPlaneNode, .machine(.storeRecoveryBundle(digest: "planned"))), in: harness.context)
     }
 
     private func digest() throws -> String {

@@ -249,7 +249,7 @@ import Testing
     @Test func machineWithoutBundleDoesNotBlockRecoveryFromFirstStageOfRotation() async throws {
         try await Self.three.copy { harness in
             let copy = try FolderCopy(of: harness.store.root)
-            let bundles = harness.simulator.with { $0.machines.mapValues(\.recoveryKit) }
+            let bundles = harness.simulator.with { $0.machines.mapValues(\.recoveryBundle) }
             harness.simulator.fail { what, _ in
                 what.contains("recovery kit") ? SlipwayError(.failed, doing: "acting", cause: "killed") : nil
             }
@@ -258,8 +258,8 @@ import Testing
             }
             harness.simulator.fail(nil)
             #expect(try await secrets(harness).rotation?.stage == .introduced)
-            #expect(harness.simulator.with { $0.machines.mapValues(\.recoveryKit) } == bundles)
-            harness.simulator.machine(Harness.controlPlaneNode) { $0.recoveryKit.value = nil }
+            #expect(harness.simulator.with { $0.machines.mapValues(\.recoveryBundle) } == bundles)
+            harness.simulator.machine(Harness.controlPlaneNode) { $0.recoveryBundle.value = nil }
             try harness.restoreStore(copy)
             var context = harness.context
             context.recovery = RecoveryRequest()
@@ -289,7 +289,7 @@ import Testing
         try await Self.three.copy { harness in
             let copy = try FolderCopy(of: harness.store.root)
             _ = try await RotateCluster(harness.context)("demo", [.encryptionKey], yes: true) { _ in }
-            let bundles = harness.simulator.with { $0.machines.mapValues(\.recoveryKit) }
+            let bundles = harness.simulator.with { $0.machines.mapValues(\.recoveryBundle) }
             try harness.restoreStore(copy)
             // Earlier releases of Slipway don't set this tag.
             harness.simulator.network(try await harness.uid) { $0.tags[Tag.secrets] = nil }
@@ -298,7 +298,7 @@ import Testing
             harness.simulator.changes.clear()
             let failure = try await #require(throws: RunFailure.self) { _ = try await harness.update() }
             #expect(failure.report.errors.contains { $0.code == .refused && $0.cause.contains("they were rotated since") })
-            #expect(harness.simulator.with { $0.machines.mapValues(\.recoveryKit) } == bundles)
+            #expect(harness.simulator.with { $0.machines.mapValues(\.recoveryBundle) } == bundles)
             #expect(harness.simulator.changes.all.allSatisfy { !$0.contains("deliver") && !$0.contains("recovery kit") })
             var context = harness.context
             context.recovery = RecoveryRequest()

@@ -22,6 +22,6 @@ import Testing
         cluster.spec.pools[0].hosts = [try line(.worker, at: "198.51.100.2")]
         model.desired = cluster
         let actions = Set(try model.plan().steps.map(\.action.name))
-        #expect(actions.isSubset(of: [.connect, .keepRecoveryKit]))
+        #expect(actions.isSubset(of: [.connect, .storeRecoveryBundle]))
     }
 }

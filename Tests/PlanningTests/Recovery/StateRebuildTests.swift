@@ -133,7 +133,7 @@ import Testing
         var cluster = Fixtures.cluster(workers: 2)
         cluster.spec.controlPlane.count = 3
         let steps = try ModelCluster(cluster).plan().steps
-        let bundles = steps.filter { $0.action.name == .keepRecoveryKit }
+        let bundles = steps.filter { $0.action.name == .storeRecoveryBundle }
         #expect(bundles.map(\.address.name).sorted() == (1...3).map { "demo-control-plane-a-\($0)" })
         for bundle in bundles { #expect(bundle.after == ["\(bundle.address)#install-content"]) }
         let waitedFor = Set(steps.flatMap(\.after))
@@ -143,7 +143,7 @@ import Testing
     @Test func outdatedBundleIsUpdatedWithoutOtherChanges() throws {
         var model = ModelCluster()
         try model.converge()
-        model.change("demo-control-plane-a-1") { $0.recoveryKit = "old" }
+        model.change("demo-control-plane-a-1") { $0.recoveryDigest = "old" }
         let steps = try model.plan().steps
         #expect(steps.map(\.id) == ["host/demo-control-plane-a-1#keep-recovery-kit"])
         #expect(steps[0].reason == Reason("recovery kit", old: "old", new: "kit"))
@@ -159,7 +159,7 @@ import Testing
         let plan = try Planner.roll(model.input, .differing)
         let new = plan.newMachines.map(\.name)
         #expect(new.count == 3)
-        let bundles = plan.steps.filter { $0.action.name == .keepRecoveryKit }.map(\.address.name)
+        let bundles = plan.steps.filter { $0.action.name == .storeRecoveryBundle }.map(\.address.name)
         #expect(Set(bundles).isSuperset(of: new))
     }
 }

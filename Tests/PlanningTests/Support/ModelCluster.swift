@@ -80,7 +80,7 @@ struct ModelCluster {
                 $0.damagedFiles = []
                 $0.certificatesUntil = nil
             }
-        case .machine(.keepRecoveryKit(let digest)): change(name) { $0.recoveryKit = digest }
+        case .machine(.storeRecoveryBundle(let digest)): change(name) { $0.recoveryDigest = digest }
         case .machine(.startServices(let services)):
             let machine = String(name.split(separator: "/")[0])
             change(machine) { facts in for service in services { facts.services[service] = "active" } }

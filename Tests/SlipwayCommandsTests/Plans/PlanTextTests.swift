@@ -251,7 +251,7 @@ import Testing
             .cloud(.deleteNetwork), .cloud(.deleteVolume), .machine(.connect), .machine(.stageBinaries(version: Fixtures.version)),
             .machine(.installBinaries(version: Fixtures.version)),
             .machine(.installContent(specDigest: "f")),
-            .machine(.keepRecoveryKit(digest: "f")),
+            .machine(.storeRecoveryBundle(digest: "f")),
             .machine(.upgradePackages()), .machine(.rebootMachine),
             .machine(.startEtcd), .machine(.startServices(services: [.kubelet])), .machine(.stopServices(services: [.kubelet])),
             .etcd(.formEtcd(token: "t", members: ["m"])), .etcd(.joinEtcd),

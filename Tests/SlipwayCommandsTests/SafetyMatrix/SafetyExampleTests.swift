@@ -274,7 +274,7 @@ import Testing
     @Test func recoveryWithoutABundleNeedsTheNewerSpec() async throws {
         try await with { shell in
             try await MatrixSituation.olderSpec.arrange(Self.local, machine: "", in: shell)
-            shell.simulator.machine("demo-control-plane-a-1") { ($0.recoveryKit.value, $0.recoveryDigest) = (nil, nil) }
+            shell.simulator.machine("demo-control-plane-a-1") { ($0.recoveryBundle.value, $0.recoveryDigest) = (nil, nil) }
             await expect(77, "update --recover --yes", shell, says: "-f FILE")
             let file = try shell.write(Self.local.spec() + "\n  deletionProtection: true", to: "newer.yaml")
             await expect(0, "update --recover -f \(file) --yes", shell, says: "the spec as given")

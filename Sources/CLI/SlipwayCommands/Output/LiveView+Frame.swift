@@ -102,7 +102,7 @@ extension LiveView {
         switch action {
         case .markEtcd: "record that etcd exists"
         case .waitForAPI: "wait for the API"
-        case .keepRecoveryKit: "store the recovery bundle"
+        case .storeRecoveryBundle: "store the recovery bundle"
         case .spreadDNS: "spread the DNS pods"
         default: action.rawValue.replacing("-", with: " ")
         }

@@ -105,7 +105,9 @@ struct PlanOutline {
 
 extension Step {
     /// Whether the step only keeps Slipway's own records and defaults in order.
-    fileprivate var isBookkeeping: Bool { [.markEtcd, .waitForAPI, .keepRecoveryKit, .spreadDNS, .applyManifests].contains(action.name) }
+    fileprivate var isBookkeeping: Bool {
+        [.markEtcd, .waitForAPI, .storeRecoveryBundle, .spreadDNS, .applyManifests].contains(action.name)
+    }
 }
 
 /// A plan's change to one machine. It omits the machine's name, so machines with the same change compare equal.

@@ -164,7 +164,7 @@ enum PlanVerb: String, CaseIterable {
             self = .remove
         // Kubelet creates the node. Admission only patches it, and also follows every restart.
         case .admitNode: self = .change
-        case .startMachine, .connect, .stageBinaries, .installBinaries, .installContent, .keepRecoveryKit, .startEtcd, .startServices,
+        case .startMachine, .connect, .stageBinaries, .installBinaries, .installContent, .storeRecoveryBundle, .startEtcd, .startServices,
             .stopServices, .upgradePackages, .rebootMachine,
             .waitForAPI, .applyManifests,
             .markEtcd, .markDeleting, .stopMachine, .resizeMachine, .handOverEtcd, .restoreEtcd, .taintNode, .cordonNode, .drainNode,

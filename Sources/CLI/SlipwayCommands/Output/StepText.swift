@@ -51,7 +51,7 @@ enum StepText {
             // Only the delivery finds out which files differ.
             let isChange = step.reason.old != nil && step.reason.old != Reason.unknownValue
             return "units, configuration and certificates" + (isChange ? ", restarting the services whose files change" : "")
-        case .machine(.keepRecoveryKit): return "recovery bundle (root-only copy of the spec and secrets)"
+        case .machine(.storeRecoveryBundle): return "recovery bundle (root-only copy of the spec and secrets)"
         case .machine(.startEtcd): return "start etcd on \(step.machineName), if its data is there"
         case .machine(.startServices(let services)): return "start \(list(services)) on \(step.machineName)"
         case .machine(.stopServices(let services)): return "stop \(list(services)) on \(step.machineName)"
@@ -106,7 +106,7 @@ enum StepText {
         case .installBinaries, .installContent:
             if old == Reason.unknownValue { return " (compared once the machine is reachable)" }
             return step.reason.listsDamage ? " (\(old))" : " (\(step.reason))"
-        case .keepRecoveryKit: return old == Reason.unknownValue ? " (compared once the machine is reachable)" : nil
+        case .storeRecoveryBundle: return old == Reason.unknownValue ? " (compared once the machine is reachable)" : nil
         // Digests mean nothing to the user.
         case .applyAddon: return old.prefix { $0 != "@" }.allSatisfy(\.isHexDigit) ? nil : " (\(old))"
         case .ensureNetwork, .replacePolicies, .createMachine, .resizeMachine, .setRoute, .connect, .startServices, .stopServices,

@@ -48,7 +48,7 @@ public struct HostFacts: Codable, Sendable, Equatable {
     /// The Slipway release that installed the content. Nil for older releases, which didn't record it.
     public var release: String?
     /// The digest of the machine's recovery bundle, or nil if the bundle is missing or damaged.
-    public var recoveryKit: String?
+    public var recoveryDigest: String?
     /// The time since the last etcd backup, or since backups became possible if there is none yet. Nil if the machine takes no backups.
     public var backupAge: Seconds?
     /// How long backups have failed to reach their bucket. Nil if uploads work, or if there is no bucket.
@@ -62,11 +62,17 @@ public struct HostFacts: Codable, Sendable, Equatable {
     /// The user's settings that were last applied completely, with digests in place of long texts. Nil if there are none.
     public var settings: [String: String]?
 
+    private enum CodingKeys: String, CodingKey {
+        case specDigest, damagedFiles, binaries, companions, services, hasEtcdData, isFormingEtcd, bootID, certificatesUntil
+        case certificatesFrom, time, etcd, secrets, release, backupAge, unsentBackupAge, diskUsed, needsReboot, issuers, settings
+        case recoveryDigest = "recoveryKit"
+    }
+
     public init(
         specDigest: String?, damagedFiles: [String] = [], binaries: KubernetesVersion? = nil,
         companions: [String]? = nil, services: [NodeService: String],
         hasEtcdData: Bool = false, isFormingEtcd: Bool = false, bootID: String = "", certificatesUntil: Int? = nil, etcd: EtcdFacts? = nil,
-        recoveryKit: String? = nil, backupAge: Seconds? = nil, unsentBackupAge: Seconds? = nil
+        recoveryDigest: String? = nil, backupAge: Seconds? = nil, unsentBackupAge: Seconds? = nil
     ) {
         self.specDigest = specDigest
         self.damagedFiles = damagedFiles
@@ -78,7 +84,7 @@ public struct HostFacts: Codable, Sendable, Equatable {
         self.bootID = bootID
         self.certificatesUntil = certificatesUntil
         self.etcd = etcd
-        self.recoveryKit = recoveryKit
+        self.recoveryDigest = recoveryDigest
         self.backupAge = backupAge
         self.unsentBackupAge = unsentBackupAge
     }

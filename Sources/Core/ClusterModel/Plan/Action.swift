@@ -26,7 +26,7 @@ public indirect enum Action: Codable, Sendable, Equatable {
         case stageBinaries = "stage-binaries"
         case installBinaries = "install-binaries"
         case installContent = "install-content"
-        case keepRecoveryKit = "keep-recovery-kit"
+        case storeRecoveryBundle = "keep-recovery-kit"
         case startEtcd = "start-etcd"
         case startServices = "start-services"
         case stopServices = "stop-services"
@@ -190,7 +190,7 @@ public enum MachineAction: Codable, Sendable, Equatable {
     /// Installs files, certificates and units, and restarts the services that are affected by changes.
     case installContent(specDigest: String)
     /// Stores the recovery bundle, readable only by root. It has the spec and the secrets, in case the state store is lost.
-    case keepRecoveryKit(digest: String)
+    case storeRecoveryBundle(digest: String)
     /// Starts etcd if its data is there, and waits until the cluster's members have a quorum.
     case startEtcd
     /// Starts and enables units, and waits until each is healthy.
@@ -202,13 +202,18 @@ public enum MachineAction: Codable, Sendable, Equatable {
     /// Reboots the machine if an update needs it, and waits for the new boot.
     case rebootMachine
 
+    private enum CodingKeys: String, CodingKey {
+        case connect, stageBinaries, installBinaries, installContent, startEtcd, startServices, stopServices, upgradePackages, rebootMachine
+        case storeRecoveryBundle = "keepRecoveryKit"
+    }
+
     var name: Action.Name {
         switch self {
         case .connect: .connect
         case .stageBinaries: .stageBinaries
         case .installBinaries: .installBinaries
         case .installContent: .installContent
-        case .keepRecoveryKit: .keepRecoveryKit
+        case .storeRecoveryBundle: .storeRecoveryBundle
         case .startEtcd: .startEtcd
         case .startServices: .startServices
         case .stopServices: .stopServices

@@ -71,7 +71,7 @@ extension Step {
         case .stopServices:
             if case .machine(.stopServices(let services)) = action, services.contains(.kubelet) { .terminates } else { .none }
         // New binaries take effect when `installContent` or `startServices` restarts them.
-        case .stageBinaries, .installBinaries, .startServices, .startEtcd, .connect, .keepRecoveryKit, .ensureNetwork, .replacePolicies,
+        case .stageBinaries, .installBinaries, .startServices, .startEtcd, .connect, .storeRecoveryBundle, .ensureNetwork, .replacePolicies,
             .createMachine,
             .startMachine, .resizeMachine, .setRoute, .deleteRoute, .deleteNetwork, .deleteVolume, .publishIssuer, .withdrawIssuers,
             .formEtcd, .joinEtcd, .leaveEtcd, .handOverEtcd, .restoreEtcd, .waitForAPI, .applyManifests, .applyAddon, .removeAddon,

@@ -4,7 +4,7 @@ import PKI
 
 extension MachineDriver {
     /// Stores the applied spec and the secrets on the machine, readable only by root, so that the state can be recovered.
-    func keepRecoveryKit(on machine: String, state: ClusterState) async throws -> StepOutcome {
+    func storeRecoveryBundle(on machine: String, state: ClusterState) async throws -> StepOutcome {
         let secrets = try await secretsCache.secrets()
         let digest = RecoveryBundle.digest(cluster: state.identity, desired: state.desired, secretsVersion: secrets.versionID)
         let present = try await login.run(RecoveryBundle.digestScript, on: machine, state: state, doing: "checking the recovery bundle")

@@ -58,7 +58,7 @@ public struct MachineDriver: Driver {
         case .stageBinaries(let version): return try await stageBinaries(version, on: machine, state: state, context: context)
         case .installBinaries(let version): return try await installBinaries(version, on: machine, state: state, context: context)
         case .installContent: return try await installContent(on: machine, state: state, context: context)
-        case .keepRecoveryKit: return try await keepRecoveryKit(on: machine, state: state)
+        case .storeRecoveryBundle: return try await storeRecoveryBundle(on: machine, state: state)
         case .upgradePackages(let versions):
             return try await upgradePackages(to: versions ?? [:], on: machine, state: state, context: context)
         case .rebootMachine: return try await rebootIfNeeded(machine, state: state, context: context)

@@ -195,7 +195,7 @@ extension Plan {
 
     /// Returns the workers whose pods the plan can affect, or nil if it changes something that all pods depend on.
     fileprivate func reach(in state: ClusterState) -> Set<String>? {
-        let acting = steps.filter { ![.keepRecoveryKit, .connect, .waitForAPI, .spreadDNS].contains($0.action.name) }
+        let acting = steps.filter { ![.storeRecoveryBundle, .connect, .waitForAPI, .spreadDNS].contains($0.action.name) }
         let names = Set(acting.map(\.machineName))
         let deleted = targets(of: .deleteMachine)
         return names.allSatisfy { state.machines[$0]?.role == .worker || deleted.contains($0) } ? names : nil

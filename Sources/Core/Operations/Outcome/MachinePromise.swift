@@ -73,7 +73,7 @@ struct MachinePromise: Sendable {
             // These change something other than what a machine runs.
             case .cloud(.ensureNetwork), .cloud(.replacePolicies), .cloud(.setRoute), .cloud(.deleteRoute), .cloud(.deleteNetwork),
                 .cloud(.deleteVolume),
-                .cloud(.publishIssuer), .cloud(.withdrawIssuers), .machine(.keepRecoveryKit), .cluster(.applyManifests),
+                .cloud(.publishIssuer), .cloud(.withdrawIssuers), .machine(.storeRecoveryBundle), .cluster(.applyManifests),
                 .cluster(.applyAddon), .cluster(.removeAddon), .cluster(.deleteKeptObjects), .cluster(.applyRelease),
                 .cluster(.uninstallRelease), .cluster(.disownRelease), .cluster(.spreadDNS), .record:
                 break

@@ -80,7 +80,7 @@ extension ClusterSession {
         }
         try await protectTags(state, seen: seen)
         // The recovery bundles are rewritten whenever the spec differs from the one that was applied last.
-        if !plan.targets(of: .keepRecoveryKit).isEmpty {
+        if !plan.targets(of: .storeRecoveryBundle).isEmpty {
             try await Admission(context).recordAppliedSpec(state, seen: seen, in: cloud, session: session)
         }
     }

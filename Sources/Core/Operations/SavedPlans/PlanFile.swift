@@ -165,7 +165,7 @@ extension Step {
     /// resource has progressed.
     fileprivate var onlyBringsUp: Bool {
         [
-            .connect, .stageBinaries, .installBinaries, .installContent, .keepRecoveryKit, .startEtcd, .startServices, .waitForAPI,
+            .connect, .stageBinaries, .installBinaries, .installContent, .storeRecoveryBundle, .startEtcd, .startServices, .waitForAPI,
             .applyManifests,
             .admitNode,
             .setRoute, .markEtcd, .startMachine, .validateNode, .uncordonNode,

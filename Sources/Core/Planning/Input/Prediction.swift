@@ -112,7 +112,7 @@ public struct Prediction: Sendable {
         // A later plan may repeat these, which disrupts no machine.
         case .cloud(.ensureNetwork), .cloud(.replacePolicies), .cloud(.deleteNetwork), .cloud(.deleteVolume), .cloud(.publishIssuer),
             .cloud(.withdrawIssuers),
-            .machine(.keepRecoveryKit), .cluster(.applyManifests), .cluster(.applyAddon), .cluster(.removeAddon),
+            .machine(.storeRecoveryBundle), .cluster(.applyManifests), .cluster(.applyAddon), .cluster(.removeAddon),
             .cluster(.deleteKeptObjects), .cluster(.applyRelease), .cluster(.uninstallRelease), .cluster(.disownRelease),
             .cluster(.spreadDNS):
             break

@@ -174,7 +174,7 @@ extension KeeperObservation {
         let controlPlane: [MachineEntry] = entries.filter { $0.role == .controlPlane && !$0.hasNeverServed }
         for entry in controlPlane {
             switch seen.hosts[entry.name] {
-            case .reached(let facts): if facts.recoveryKit != recoveryDigest { isSpecApplied = false }
+            case .reached(let facts): if facts.recoveryDigest != recoveryDigest { isSpecApplied = false }
             case .unreachable: unreachableControlPlane.append(entry.name)
             case nil: break
             }

@@ -44,17 +44,17 @@ extension Planner {
         input.onlyPools = [pool]
         let own = Set(input.state.machines.values.filter { $0.pool == pool }.map(\.name))
         // The network, the recovery bundles and the autoscaler's add-on are derived from the list of pools.
-        let derived: Set<Action.Name> = [.ensureNetwork, .keepRecoveryKit, .applyAddon]
+        let derived: Set<Action.Name> = [.ensureNetwork, .storeRecoveryBundle, .applyAddon]
         let update = try converge(input, intent: .update)
         var plan = try limit(update, to: own, andActions: derived, input)
 
         // If a drain is blocked the pool stays in the spec, so it has to stay in the bundles too. No step waits for a bundle.
         let deletions = plan.steps.filter { $0.action.name == .deleteMachine }.map(\.id)
-        var bundles = plan.steps.filter { $0.action.name == .keepRecoveryKit }
+        var bundles = plan.steps.filter { $0.action.name == .storeRecoveryBundle }
         for index in bundles.indices {
             bundles[index].after += deletions
         }
-        plan.steps = plan.steps.filter { $0.action.name != .keepRecoveryKit } + bundles
+        plan.steps = plan.steps.filter { $0.action.name != .storeRecoveryBundle } + bundles
         return plan
     }
 

@@ -45,7 +45,7 @@ public enum ObservationScript {
         facts.isFormingEtcd = false
         facts.secrets = nil
         facts.issuers = nil
-        facts.recoveryKit = nil
+        facts.recoveryDigest = nil
         facts.backupAge = nil
         facts.unsentBackupAge = nil
         return facts
@@ -78,7 +78,7 @@ public enum ObservationScript {
             hasEtcdData: printed.hasEtcdData,
             isFormingEtcd: printed.isFormingEtcd ?? false, bootID: word(printed.bootID) ?? "",
             certificatesUntil: time(printed.certificatesUntil), etcd: printed.etcd.flatMap(EtcdFacts.init),
-            recoveryKit: word(printed.recoveryKit), backupAge: printed.backupAge.map { Seconds($0) },
+            recoveryDigest: word(printed.recoveryKit), backupAge: printed.backupAge.map { Seconds($0) },
             unsentBackupAge: printed.unsentBackupAge.map { Seconds($0) })
         facts.diskUsed = printed.diskUsed.map { min(max($0, 0), 100) }
         if printed.needsReboot == true { facts.needsReboot = true }

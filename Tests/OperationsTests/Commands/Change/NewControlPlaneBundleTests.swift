@@ -37,12 +37,12 @@ import Testing
         let names = state.machines.controlPlane.map { $0.name }
         #expect(names.count == 3 && !names.contains(Self.old))
         for name in names {
-            let stored = harness.simulator.with { $0.machines[name]?.recoveryKit.value }
+            let stored = harness.simulator.with { $0.machines[name]?.recoveryBundle.value }
             let bundle = try RecoveryBundle(try #require(stored, "\(name)"))
             #expect(bundle.lineage == state.lineage, "\(name)")
             #expect(bundle.desired == state.desired, "\(name)")
         }
-        let pending = try await harness.update(yes: false).plan.targets(of: .keepRecoveryKit)
+        let pending = try await harness.update(yes: false).plan.targets(of: .storeRecoveryBundle)
         #expect(pending.isEmpty)
     }
 

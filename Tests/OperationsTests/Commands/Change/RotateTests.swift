@@ -111,7 +111,7 @@ import Testing
             harness.simulator.changes.clear()
             let results = try await rotate(harness, [.loginKey])
             let steps = Set(results.flatMap(\.plan.steps).map(\.action.name))
-            #expect(steps == [.connect, .installContent, .keepRecoveryKit, .waitForAPI, .admitNode], "\(steps)")
+            #expect(steps == [.connect, .installContent, .storeRecoveryBundle, .waitForAPI, .admitNode], "\(steps)")
             #expect(harness.simulator.changes.all.allSatisfy { !$0.contains("restart") })
             let new = try await secrets(harness).sshKey.authorizedKey(comment: "")
             #expect(logins(harness) == Dictionary(uniqueKeysWithValues: machines.map { ($0, [new]) }))

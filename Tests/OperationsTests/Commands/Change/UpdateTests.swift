@@ -82,7 +82,7 @@ import Testing
         try await Harness.withCluster { harness in
             var protected = Fixtures.cluster()
             protected.spec.deletionProtection = true
-            #expect(try await harness.update(protected).plan.steps.map(\.action.name) == [.keepRecoveryKit])
+            #expect(try await harness.update(protected).plan.steps.map(\.action.name) == [.storeRecoveryBundle])
             #expect(try await harness.state().desired.spec.deletionProtection)
             let error = try await expectError(.refused) { _ = try await harness.delete() }
             #expect(error.cause.contains("deletionProtection"))

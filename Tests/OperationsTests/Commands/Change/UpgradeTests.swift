@@ -126,7 +126,7 @@ import Testing
             wanted.spec.kubernetesVersion = Self.new
             _ = try await ReplaceSpec(harness.context)(wanted)
             let plan = try await harness.update().plan
-            #expect(plan.newMachines.isEmpty && plan.steps.allSatisfy { [.keepRecoveryKit, .applyManifests].contains($0.action.name) })
+            #expect(plan.newMachines.isEmpty && plan.steps.allSatisfy { [.storeRecoveryBundle, .applyManifests].contains($0.action.name) })
             #expect(plan.warnings.contains { $0.contains("kubernetesVersion") }, "\(plan.warnings)")
             #expect(releases(harness) == ["1.35.6"])
             #expect(try await harness.validate() == [:], "mixed, as planned")

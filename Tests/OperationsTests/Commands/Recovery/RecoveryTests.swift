@@ -158,7 +158,8 @@ import Testing
     @Test func recoveryWithoutBundlesRequiresSpec() async throws {
         try await withCluster { harness in
             let before = try await harness.state()
-            harness.simulator.with { contents in for name in contents.machines.keys { contents.machines[name]?.recoveryKit.value = nil } }
+            harness.simulator.with { contents in for name in contents.machines.keys { contents.machines[name]?.recoveryBundle.value = nil }
+            }
             for name in before.machines.keys { harness.simulator.machine(name) { $0.recoveryDigest = nil } }
             try lose(harness, "state.json")
             let error = try await expectError(.refused) { try await recover(harness) }
@@ -167,7 +168,7 @@ import Testing
                     == "only the spec is missing, so pass the one that was applied last: slipway update cluster demo --recover -f FILE")
             #expect(error.cause.contains("the machine has no recovery bundle"))
             let plan = try await recover(harness, spec: Self.spec()).plan
-            #expect(plan.steps.allSatisfy { $0.action.name == .keepRecoveryKit }, "\(plan.steps.map(\.id))")
+            #expect(plan.steps.allSatisfy { $0.action.name == .storeRecoveryBundle }, "\(plan.steps.map(\.id))")
             _ = try await harness.update()
             var expected = before
             expected.lineage = try await harness.state().lineage
@@ -218,7 +219,7 @@ import Testing
     /// The newest of the cluster's own bundles wins.
     @Test func oldAndForeignBundlesAreIgnored() async throws {
         try await withCluster { harness in
-            let old = harness.simulator.with { $0.machines["demo-control-plane-a-1"]?.recoveryKit }
+            let old = harness.simulator.with { $0.machines["demo-control-plane-a-1"]?.recoveryBundle }
             harness.simulator.machine("demo-control-plane-a-2") { $0.hangs = true }
             var other = Self.spec()
             other.spec.pools[0].labels["tier"] = "new"
@@ -226,13 +227,13 @@ import Testing
             let before = try await harness.state()
             harness.simulator.machine("demo-control-plane-a-2") { machine in
                 machine.hangs = false
-                machine.recoveryKit = old ?? machine.recoveryKit
+                machine.recoveryBundle = old ?? machine.recoveryBundle
             }
             // Another cluster's bundle, with its own secrets and the highest serial.
             let foreign = try ClusterSecrets.generate(clusterName: "demo", now: harness.clock.now)
             let bundle = RecoveryBundle(
                 cluster: before.identity, lineage: before.lineage, serial: 9999, desired: Fixtures.cluster(), secrets: foreign.encoded())
-            harness.simulator.machine("demo-control-plane-a-3") { $0.recoveryKit.value = bundle.bytes }
+            harness.simulator.machine("demo-control-plane-a-3") { $0.recoveryBundle.value = bundle.bytes }
             try loseStore(harness)
             _ = try await recover(harness, key: Self.operatorKey)
             #expect(try await harness.state().desired == other)

@@ -37,7 +37,7 @@ import Testing
             let secrets = try ClusterSecrets.generate(clusterName: "demo", now: harness.clock.now)
             let bundle = RecoveryBundle(
                 cluster: state.identity, lineage: state.lineage, serial: 9999, desired: forged, secrets: secrets.encoded())
-            harness.simulator.machine(Harness.controlPlaneNode) { $0.recoveryKit.value = bundle.bytes }
+            harness.simulator.machine(Harness.controlPlaneNode) { $0.recoveryBundle.value = bundle.bytes }
             try loseState(harness)
             let error = try await expectError(.refused) { try await recover(harness) }
             #expect(error.cause.contains("other secrets than the store"))

@@ -32,7 +32,7 @@ extension PendingChange {
         var pools = state.machines.mapValues(\.definition.pool)
         for definition in plan.newMachines { pools[definition.name] = definition.pool }
         // Checking whether an issuer is published takes cloud calls, which `status` doesn't make.
-        let steps = plan.steps.filter { ![.publishIssuer, .useIssuer, .keepRecoveryKit].contains($0.action.name) }
+        let steps = plan.steps.filter { ![.publishIssuer, .useIssuer, .storeRecoveryBundle].contains($0.action.name) }
         let actions = Dictionary(grouping: steps.filter { pools[$0.machineName] != nil }, by: \.machineName)
         let verbs: [(Action.Name, String)] = [(.createMachine, "create"), (.deleteMachine, "remove"), (.startMachine, "start")]
         var groups: [[String]: [String]] = [:]
@@ -59,7 +59,7 @@ extension PendingChange {
             changes.append(PendingChange(command: update, summary: "run \(TerminalText.counted(steps.count, "step"))"))
         }
         // The recovery bundles hold the spec, so any other change would imply this one.
-        if changes.isEmpty, state.rollReasons.isEmpty, !plan.targets(of: .keepRecoveryKit).isEmpty {
+        if changes.isEmpty, state.rollReasons.isEmpty, !plan.targets(of: .storeRecoveryBundle).isEmpty {
             changes.append(PendingChange(command: update, summary: "refresh the recovery bundle"))
         }
         return changes

@@ -7,9 +7,9 @@ struct RecoveryBundleSteps {
 
     /// - Parameter updatesOutdated: Whether the other machines get the current bundle too.
     func plan(network: NetworkSteps, nodes: NodeSteps, updatesOutdated: Bool) {
-        for machine in fleet.controlPlane where machine.facts?.recoveryKit != fleet.input.content.recoveryDigest {
+        for machine in fleet.controlPlane where machine.facts?.recoveryDigest != fleet.input.content.recoveryDigest {
             guard updatesOutdated || machine.awaitsFirstBundle else { continue }
-            let old = machine.existsWithoutFacts ? Reason.unknownValue : machine.facts?.recoveryKit.map(\.abbreviated)
+            let old = machine.existsWithoutFacts ? Reason.unknownValue : machine.facts?.recoveryDigest.map(\.abbreviated)
             // Run as soon as the login works and the other content is delivered.
             let after = contentOrLoginStep(of: machine).map { [$0] } ?? nodes.prepared.steps(of: machine, or: network.prerequisites)
             keep(on: machine.definition.name, old: old, after: after)
@@ -23,7 +23,7 @@ struct RecoveryBundleSteps {
 
     func keep(on machine: String, old: String?, after: [String]) {
         builder.add(
-            Address(.host, machine), .machine(.keepRecoveryKit(digest: fleet.input.content.recoveryDigest)), after: after,
+            Address(.host, machine), .machine(.storeRecoveryBundle(digest: fleet.input.content.recoveryDigest)), after: after,
             reason: Reason("recovery kit", old: old, new: fleet.input.content.recoveryDigest.abbreviated))
     }
 }
@@ -32,7 +32,7 @@ extension MachineSituation {
     /// No step waits for a bundle, so a failed run may have put the machine in service without one.
     fileprivate var awaitsFirstBundle: Bool {
         let isNew = needsCreation || entry?.isNew == true
-        let reportsNoBundle = !lacksFacts && facts?.recoveryKit == nil
+        let reportsNoBundle = !lacksFacts && facts?.recoveryDigest == nil
         return isNew || reportsNoBundle
     }
 }

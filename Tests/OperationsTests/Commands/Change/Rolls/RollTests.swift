@@ -112,7 +112,7 @@ import Testing
     @Test func updateStoresNewTypeAndSuggestsRoll() async throws {
         try await withCluster { harness in
             let result = try await harness.update(RollTests.spec(type: "local.medium"))
-            #expect(result.plan.steps.map(\.action.name) == [.keepRecoveryKit])
+            #expect(result.plan.steps.map(\.action.name) == [.storeRecoveryBundle])
             #expect(result.plan.warnings.contains { $0.contains("slipway rolling-update cluster demo") })
             #expect(try await harness.state().desired.spec.pools[0].instanceType == "local.medium")
             try await roll(harness, nil)
