@@ -46,7 +46,7 @@ import Testing
         }
     }
 
-    @Test func savedPlanCarriesDrainOverrides() async throws {
+    @Test func savedPlanCarriesConsents() async throws {
         try await Self.busy.copy { harness in
             _ = try await ReplaceSpec(harness.context)(Fixtures.cluster(workers: 2))
             let apply = ApplyPlan(harness.context)

@@ -17,7 +17,7 @@ import Testing
 
     @Test func stoppedEtcdIsNamedAfterItsNodeStopsBeingReady() {
         var scenario = Scenario(workers: 1)
-        scenario.observation.machines[0].lacksEtcd = true
+        scenario.observation.machines[0].isOutOfQuorum = true
         scenario.set(.notReady, "c")
         #expect(scenario.after(120).problem?.hasPrefix("etcd is down on c") == true)
     }

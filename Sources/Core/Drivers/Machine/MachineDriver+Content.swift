@@ -162,9 +162,9 @@ extension MachineDriver {
             }
         } else {
             // The plan starts etcd after this step, and a running API server can't become healthy until then.
-            let lacksEtcd: Bool = ["inactive", "failed"].contains(facts.services[.etcd] ?? "")
+            let isEtcdStopped: Bool = ["inactive", "failed"].contains(facts.services[.etcd] ?? "")
             let hasAPIServer: Bool = ["active", "activating"].contains(facts.services[.apiserver] ?? "")
-            try await execute(effects, waits: !(lacksEtcd && hasAPIServer), isRisky: change != nil, delivery, context: context)
+            try await execute(effects, waits: !(isEtcdStopped && hasAPIServer), isRisky: change != nil, delivery, context: context)
         }
         // Until now the binaries counted as damaged, so that an interrupted repair still restarts their services.
         let binaries = facts.damaged(.binary)

@@ -20,7 +20,7 @@ extension OperationContext {
     /// - Throws: `.refused` if this machine's clock disagrees with that of any reachable machine.
     func observeComparingClocks(in session: any StateSession) async throws -> Observation {
         let asked = run.now()
-        let seen = try await ClusterSession.open(self, session, place: try await session.known().place) { try await $0.observe() }
+        let seen = try await OpenCluster.open(self, session, place: try await session.known().place) { try await $0.observe() }
         for (machine, host) in seen.hosts.sorted(by: { $0.key < $1.key }) {
             try ClockCheck.requireAgreement(with: machine, host.facts, asked: (asked, run.now()), doing: "creating certificate authorities")
         }

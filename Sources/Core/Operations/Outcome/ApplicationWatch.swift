@@ -12,7 +12,7 @@ struct ApplicationWatch: Sendable {
     /// The seconds that unwatched pods get to start.
     private static let startTimeout = 120
 
-    let open: ClusterSession
+    let open: OpenCluster
     let command: CommandKind
     let desired: Cluster
     let consents: Consents
@@ -31,7 +31,7 @@ struct ApplicationWatch: Sendable {
     /// The baseline of a change that the command takes back.
     var droppedBaseline: Baseline?
 
-    init(open: ClusterSession, command: CommandKind, desired: Cluster, consents: Consents) {
+    init(open: OpenCluster, command: CommandKind, desired: Cluster, consents: Consents) {
         self.open = open
         self.command = command
         self.desired = desired

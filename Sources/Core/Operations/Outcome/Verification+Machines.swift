@@ -61,7 +61,7 @@ extension Verification {
             cause: gaps.map { "\($0.machine) \($0.cause)" }.joined(separator: "; "), hint: hints.joined(separator: "; "))
     }
 
-    private static func gaps(in promises: [String: MachinePromise], goal: Goal, state: ClusterState, open: ClusterSession) async throws
+    private static func gaps(in promises: [String: MachinePromise], goal: Goal, state: ClusterState, open: OpenCluster) async throws
         -> [Gap]
     {
         // No promise is about damage. The facts of a control plane machine may depend on which of the others holds the API's address.

@@ -5,7 +5,7 @@ import StateStore
 
 /// Checks what a command has achieved, and records that it is finished.
 struct Verification {
-    let open: ClusterSession
+    let open: OpenCluster
     let command: CommandKind
     let desired: Cluster
     let consents: Consents

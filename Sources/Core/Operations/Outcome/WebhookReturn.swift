@@ -7,7 +7,7 @@ struct WebhookReturn: Sendable {
     /// The time for a webhook's pods to be replaced, pull their images and start.
     private static let webhookTimeout = Duration.seconds(180)
 
-    let open: ClusterSession
+    let open: OpenCluster
 
     /// Puts back the webhooks that this command or an earlier one has set aside.
     /// - Parameter waits: Whether to give their pods time to start first.

@@ -9,7 +9,7 @@ struct CommandPlanner {
     let planner: StagePlanner
     let isPreview: Bool
 
-    private var open: ClusterSession { planner.open }
+    private var open: OpenCluster { planner.open }
     private var desired: Cluster { planner.desired }
 
     /// The later stages of a command.

@@ -14,7 +14,7 @@ struct HelmSequence {
         var isUninstall: Bool { step.action.name == .uninstallRelease }
     }
 
-    let open: ClusterSession
+    let open: OpenCluster
     let state: ClusterState
     let seen: Observation
     let consents: Consents

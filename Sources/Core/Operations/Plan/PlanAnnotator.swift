@@ -6,7 +6,7 @@ import Planning
 
 /// Adds to a plan what its pure planner can't know: the answers of the cloud, the API and Helm. It changes no step's action.
 struct PlanAnnotator: Sendable {
-    let open: ClusterSession
+    let open: OpenCluster
     let desired: Cluster
     let state: ClusterState
     let seen: Observation

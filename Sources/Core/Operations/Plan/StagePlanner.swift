@@ -7,7 +7,7 @@ import Planning
 
 /// Gathers the input of a pure planner, for one stage of a command. It changes nothing.
 struct StagePlanner: Sendable {
-    let open: ClusterSession
+    let open: OpenCluster
     /// The state before the command. A pool may be short of machines between two stages, which must not lower its desired size.
     let initial: ClusterState
     var desired: Cluster

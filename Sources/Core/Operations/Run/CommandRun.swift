@@ -22,7 +22,7 @@ struct CommandRun {
     /// The ones among them whose pods no stage has waited for.
     private var starting: Set<String> = []
 
-    private var open: ClusterSession { planner.open }
+    private var open: OpenCluster { planner.open }
     private var session: any StateSession { open.session }
     private var desired: Cluster { planner.desired }
     private var kind: CommandKind { run.command }

@@ -6,7 +6,7 @@ import Planning
 
 /// Tidies up after a plan whose steps have failed. It only reports its own failures, so that the command ends with the plan's error.
 struct FailureCleanup {
-    let open: ClusterSession
+    let open: OpenCluster
     let failed: ReviewedPlan
     let report: RunReport
     let operation: String

@@ -21,7 +21,7 @@ struct PlanRun {
     /// Plans a stage that comes before all others, unless it has no steps.
     var opening: PlanMaker?
     /// Makes the changes that a command needs before its spec is stored and its first steps run, even if there are none.
-    var prepare: ((ClusterSession, ReviewedStage) async throws -> Void)?
+    var prepare: ((OpenCluster, ReviewedStage) async throws -> Void)?
     /// Called before the steps of every stage.
     var announce: ((ReviewedStage) async throws -> Void)?
     /// A separate run that the command goes on with. This one shows and reviews it too.
@@ -100,7 +100,7 @@ extension OperationContext {
             try await replaceUnusedFutureCAs(in: target.session)
         }
 
-        return try await ClusterSession.open(self, target.session, place: state.place(towards: desired)) { open in
+        return try await OpenCluster.open(self, target.session, place: state.place(towards: desired)) { open in
             if command.checksCloud {
                 // A restore has to go on with whatever spec the store has.
                 let checksSpec = command.appliesSpec && command != .restore

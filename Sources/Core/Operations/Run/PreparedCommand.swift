@@ -11,7 +11,7 @@ struct PreparedCommand {
     /// The plan that users see.
     let shown: Plan
 
-    init(_ run: PlanRun, towards desired: Cluster, target: RunTarget, open: ClusterSession, isPreview: Bool) async throws {
+    init(_ run: PlanRun, towards desired: Cluster, target: RunTarget, open: OpenCluster, isPreview: Bool) async throws {
         self.target = target
         let initial = try await open.session.known()
         var planner = StagePlanner(

@@ -34,7 +34,7 @@ extension RunFailure {
 
     /// Puts a lasting loss of quorum first among a run's errors, because the steps that it fails can only report a timeout.
     /// - Parameter seen: the observation that the run was planned with.
-    func addingLostQuorum(in open: ClusterSession, plannedWith seen: Observation) async -> RunFailure {
+    func addingLostQuorum(in open: OpenCluster, plannedWith seen: Observation) async -> RunFailure {
         guard let state = await open.session.state, LeaderlessEtcd.error(in: seen, state: state) != nil else { return self }
         do {
             try await open.context.run.pause(LeaderlessEtcd.electionTimeout)

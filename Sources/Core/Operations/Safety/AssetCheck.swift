@@ -12,7 +12,7 @@ struct AssetCheck: Sendable {
         var roles: Set<MachineRole> = []
     }
 
-    let open: ClusterSession
+    let open: OpenCluster
     let planned: Planned
     let desired: Cluster
 

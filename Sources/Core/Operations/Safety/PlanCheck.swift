@@ -28,7 +28,7 @@ struct PlanChecks {
         var firstObjection: SlipwayError?
     }
 
-    let open: ClusterSession
+    let open: OpenCluster
     let run: PlanRun
     let planned: Planned
     /// The stage that runs next. The other steps of `planned` are predicted.

@@ -4,7 +4,7 @@ import StateStore
 
 /// The checks and backups that every command runs when it installs a new release of Kubernetes or etcd.
 struct ReleaseChecks {
-    let open: ClusterSession
+    let open: OpenCluster
     let desired: Cluster
 
     /// Takes a backup. Call it before the release is stored.

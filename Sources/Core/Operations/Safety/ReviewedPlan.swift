@@ -2,7 +2,7 @@ import ClusterModel
 import PlanAudit
 import Planning
 
-/// A plan that may be applied, with what its guards need. Only this file can create one, and `ClusterSession.run` accepts nothing else.
+/// A plan that may be applied, with what its guards need. Only this file can create one, and `OpenCluster.run` accepts nothing else.
 struct ReviewedPlan: Sendable {
     let plan: Plan
     /// The admitted observation that the plan was based on. Nil for a delete, which reads only the cloud.
@@ -58,7 +58,7 @@ struct CommandReview {
     let findings: PlanChecks.Findings
     private let first: ReviewedStage
 
-    init(of command: CommandPlan, run: PlanRun, open: ClusterSession, isPreview: Bool) async throws {
+    init(of command: CommandPlan, run: PlanRun, open: OpenCluster, isPreview: Bool) async throws {
         first = try ReviewedStage(command.first, permissions: run.command.permissions)
         let checks = PlanChecks(
             open: open, run: run, planned: command.whole, next: command.first.plan, installsRelease: command.installsRelease,
@@ -78,7 +78,7 @@ struct CommandReview {
 extension ReviewedStage {
     /// Reviews a later stage, which was planned from a new observation, and holds it to what the command has shown.
     /// - Parameter installsRelease: whether the command's checks of a new release have to be repeated for this stage.
-    init(later planned: Planned, within bounds: RunBounds, run: PlanRun, open: ClusterSession, installsRelease: Bool) async throws {
+    init(later planned: Planned, within bounds: RunBounds, run: PlanRun, open: OpenCluster, installsRelease: Bool) async throws {
         try self.init(planned, permissions: run.command.permissions)
         let checks = PlanChecks(
             open: open, run: run, planned: planned, next: planned.plan, installsRelease: installsRelease, isPreview: false)

@@ -23,7 +23,7 @@ package struct RunGuards: Sendable {
         blockers: { _, _ in [] })
 }
 
-extension ClusterSession {
+extension OpenCluster {
     /// Returns the problems of the control plane and of one machine. Other machines may be joining or leaving.
     /// - Parameters:
     ///   - leaving: machines that the plan removes. It doesn't update their content.

@@ -6,7 +6,7 @@ import Planning
 // Every command that changes a cluster passes through four stages in order, and so do the keeper's repairs: it is admitted, reviewed
 // (`CommandReview`), guarded and verified (`Verification`). A preview ends after the review. docs/dev/safety.md explains each check.
 
-extension ClusterSession {
+extension OpenCluster {
     /// No observation reaches a planner without this. Observing has already refused another account (see `AccountCheck`).
     func admit(_ state: ClusterState, seen: Observation) async throws {
         let secrets = try await secretsCache.existing()?.mark

@@ -78,7 +78,7 @@ struct SavedPlanRun {
     }
 
     /// - Throws: `.refused` if running the plan again would undo what someone has done since it began.
-    private static func checkRerun(of file: PlanFile, started: StartedPlan, state: ClusterState, open: ClusterSession) async throws {
+    private static func checkRerun(of file: PlanFile, started: StartedPlan, state: ClusterState, open: OpenCluster) async throws {
         guard state.desired == file.desired else {
             let lines = SpecDiff.differences(old: file.desired, new: state.desired).map { "\n  \($0)" }
             throw file.refusal("\(started.summary), and the stored spec has changed since then:" + lines.joined())

@@ -68,7 +68,7 @@ extension StateSession {
     }
 }
 
-extension ClusterSession {
+extension OpenCluster {
     func notes() async throws -> ClusterNotes { try await context.store.notes(of: try await session.known()) }
 
     func note(_ change: NoteChange) async throws { try await session.note(change, in: context.store) }

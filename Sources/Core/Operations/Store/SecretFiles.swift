@@ -69,7 +69,7 @@ extension OperationContext {
     }
 }
 
-extension ClusterSession {
+extension OpenCluster {
     func saveSecretFiles(of desired: Cluster) async throws {
         if let secrets = try await context.saveSecretFiles(of: desired, in: session) { await secretsCache.assume(secrets) }
     }

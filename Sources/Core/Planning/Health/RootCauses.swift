@@ -120,7 +120,7 @@ struct RootCauses {
 
     /// Returns the machine's own remedy, if that of the problem would log in to a machine that is dead.
     func usableRemedy(for problem: ValidationReport.Problem) -> Advice {
-        guard let fault = problem.remedy.logins.compactMap({ death(of: $0.machine) }).first else { return problem.remedy }
+        guard let fault = problem.remedy.logins.compactMap({ outageProblem(of: $0.machine) }).first else { return problem.remedy }
         return "first repair \(findings[fault].address): \(findings[fault].problem.remedy)"
     }
 
@@ -165,10 +165,10 @@ struct RootCauses {
         let name = machine.name
         let finding = findings[index]
         guard finding.problem.kind != .cordonedNode else { return nil }
-        if let death = death(of: name) {
-            if death == index { return state.bastion(to: machine).flatMap { self.death(of: $0.name) } ?? find(.logins, cluster) }
+        if let outage = outageProblem(of: name) {
+            if outage == index { return state.bastion(to: machine).flatMap { self.outageProblem(of: $0.name) } ?? find(.logins, cluster) }
             // A machine that only refuses logins still has a working node and route.
-            return [.node, .route].contains(address.kind) && isUp(name) ? nil : death
+            return [.node, .route].contains(address.kind) && isUp(name) ? nil : outage
         }
         switch address.kind {
         case .service:
@@ -211,7 +211,7 @@ struct RootCauses {
         if let apiFault { return apiFault }
         if finding.condition == .api { return networkFault }
         if case .controller(let unit) = finding.problem.kind {
-            let own = state.machines.controlPlane.compactMap { death(of: $0.name) ?? fault(of: unit, on: $0.name) }.min()
+            let own = state.machines.controlPlane.compactMap { outageProblem(of: $0.name) ?? fault(of: unit, on: $0.name) }.min()
             return own ?? fullEtcd ?? lostBindings
         }
         if finding.problem.kind == .scheduling, let fault = fullEtcd ?? lostBindings { return fault }
@@ -222,7 +222,7 @@ struct RootCauses {
             if case .unreachable(let failure) = $0.value { errors.contains(failure.text) } else { false }
         }
         // An add-on or webhook whose remedy is to look at a namespace may have had its pods on a node that is down.
-        return refusing.keys.compactMap(death).min() ?? finding.problem.remedy.namespace.flatMap { namespaceFaults[$0] }
+        return refusing.keys.compactMap(outageProblem).min() ?? finding.problem.remedy.namespace.flatMap { namespaceFaults[$0] }
     }
 
     // MARK: Faults
@@ -246,7 +246,7 @@ struct RootCauses {
     }
 
     /// Returns the problem that says that a machine is gone, stopped or unreachable.
-    private func death(of machine: String) -> Int? {
+    private func outageProblem(of machine: String) -> Int? {
         find(.machines, Address(.machine, machine)) ?? find(.logins, Address(.host, machine))
     }
 
@@ -288,7 +288,8 @@ struct RootCauses {
     /// Returns the fault of a machine whose node isn't ready. A control plane machine's kubelet reports to its own API server.
     private func outage(of machine: String) -> Int? {
         guard !isUp(machine) else { return nil }
-        return death(of: machine) ?? fault(of: .kubelet, on: machine) ?? dependencyFault(of: .kubelet, on: machine) ?? damage(on: machine)
+        return outageProblem(of: machine) ?? fault(of: .kubelet, on: machine) ?? dependencyFault(of: .kubelet, on: machine) ?? damage(
+            on: machine)
             ?? fault(of: .apiserver, on: machine) ?? stoppedEtcd(on: machine) ?? find(.nodes, Address(.node, machine))
     }
 
@@ -300,7 +301,7 @@ struct RootCauses {
         let hasLeader = machines.contains { observation.hosts[$0]?.facts?.etcd?.leader != nil }
         let quorum: Int? = hasLeader ? nil : find(.etcd, Address(.etcd, state.name)) ?? first { find(.etcd, Address(.etcd, $0)) }
         let candidates: [Int?] = [
-            first(death), first(expiry), first(stoppedEtcd), quorum,
+            first(outageProblem), first(expiry), first(stoppedEtcd), quorum,
             first { find(.services, Address(.service, "\($0)/\(NodeService.apiserver.rawValue)")) },
             first { fault(of: .apiAddress, on: $0) }, fullEtcd, networkFault, find(.api, cluster),
         ]

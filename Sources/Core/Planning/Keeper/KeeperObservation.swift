@@ -24,7 +24,7 @@ public struct KeeperObservation: Sendable, Equatable {
         /// Whether the node was opened to pods before, and has the startup taint again.
         var needsAdmission = false
         /// Whether a control plane machine accepts logins, but doesn't take part in etcd. Its node may still be ready.
-        var lacksEtcd = false
+        var isOutOfQuorum = false
         /// Whether a control plane machine accepts logins, but its API server's unit isn't active.
         var lacksAPI = false
         /// Whether the user has exempted the node from repair.
@@ -40,7 +40,7 @@ public struct KeeperObservation: Sendable, Equatable {
         /// A short description of the machine's fault, for the keeper's messages.
         var fault: String {
             // Its kubelet reports through its own etcd member, so the node soon stops being ready.
-            if lacksEtcd, condition == .healthy || condition == .notReady && !isNew { return "etcd is down on \(name)" }
+            if isOutOfQuorum, condition == .healthy || condition == .notReady && !isNew { return "etcd is down on \(name)" }
             if lacksAPI, !isNew, [.healthy, .notReady].contains(condition) { return "the API server is down on \(name)" }
             return "\(name) is \(condition == .healthy && needsAdmission ? "not admitted" : condition.rawValue)"
         }
@@ -140,7 +140,7 @@ extension KeeperObservation {
         let nodes = seen.cluster.nodes.keyed(by: \.name)
         let entries = state.machines.values.sorted { $0.name < $1.name }
         let members: [EtcdFacts.Member]? = ControlPlaneMembers.known(seen)
-        func lacksEtcd(_ entry: MachineEntry) -> Bool {
+        func isOutOfQuorum(_ entry: MachineEntry) -> Bool {
             guard entry.role == .controlPlane, let facts = seen.hosts[entry.name]?.facts else { return false }
             let votes: Bool = members?.contains { $0.name == entry.name && !$0.isLearner } ?? true
             return facts.services[.etcd] != "active" || facts.etcd == nil || !votes
@@ -151,7 +151,7 @@ extension KeeperObservation {
                 name: entry.name, pool: entry.pool, role: entry.role,
                 condition: Condition(MachineCondition(entry, record: records[entry.name], host: seen.hosts[entry.name], node: node)),
                 isNew: entry.hasNeverServed, isSpot: entry.definition.market == .spot, zone: entry.zone,
-                needsAdmission: !entry.hasNeverServed && node?.isAdmitted == false, lacksEtcd: lacksEtcd(entry),
+                needsAdmission: !entry.hasNeverServed && node?.isAdmitted == false, isOutOfQuorum: isOutOfQuorum(entry),
                 lacksAPI: entry.role == .controlPlane && seen.hosts[entry.name]?.facts.map { $0.services[.apiserver] != "active" } == true,
                 isExempt: node?.annotations[Self.exemptionAnnotation] == "true",
                 removalTaintTime: node.flatMap { AutoscalerMarks.taintTime(of: $0) },

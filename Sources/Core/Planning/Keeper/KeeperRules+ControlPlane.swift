@@ -21,7 +21,7 @@ extension KeeperRules {
         let own = Set((unfinished?.machines ?? []) + (unfinished?.made ?? []))
         let others = observation.members(of: pool).filter { !own.contains($0.name) }
         let failed = others.filter {
-            $0.isNew || $0.condition != .healthy || $0.lacksEtcd || $0.lacksAPI || observation.unreachableControlPlane.contains($0.name)
+            $0.isNew || $0.condition != .healthy || $0.isOutOfQuorum || $0.lacksAPI || observation.unreachableControlPlane.contains($0.name)
         }
         let healthy: Int = others.count - failed.count
         let hasQuorum = EtcdQuorum(voters: observation.controlPlaneCount).isMet(by: healthy)

@@ -82,7 +82,7 @@ extension KeeperRules {
     private func hostsVerdict(_ pool: String) -> KeeperVerdict? {
         let leaving = observation.leaving
         let failed = observation.members(of: pool).filter { host in
-            leaving.contains(host.name) ? observation.isSilentHost(host) : !host.isNew && host.condition != .healthy
+            leaving.contains(host.name) ? observation.isHungHost(host) : !host.isNew && host.condition != .healthy
         }
         return failed.isEmpty ? nil : .needsPerson("\(text(failed)), and the keeper does not repair hosts\(seeValidate)")
     }

@@ -90,7 +90,7 @@ public struct KeeperRules: Sendable {
 
     /// The verdict while a part of the control plane is down or out of reach. Workers may then look worse than they are.
     private var controlPlaneVerdict: KeeperVerdict? {
-        let failed = observation.machines.filter { $0.role != .worker && ($0.condition != .healthy || $0.lacksEtcd || $0.lacksAPI) }
+        let failed = observation.machines.filter { $0.role != .worker && ($0.condition != .healthy || $0.isOutOfQuorum || $0.lacksAPI) }
         if !failed.isEmpty { return notRepaired(failed) }
         return observation.unreachableControlPlane.first.map { .held("\(KeeperObservation.cutOff(from: $0))") }
     }

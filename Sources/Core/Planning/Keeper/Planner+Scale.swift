@@ -3,7 +3,7 @@ import ClusterModel
 extension KeeperObservation {
     /// Returns whether the machine is an unreachable host. It can't be released, and only its owner may declare it gone, although the
     /// autoscaler asks to remove it after a while.
-    func isSilentHost(_ machine: Machine) -> Bool { !createsMachines && machine.condition == .hung && !machine.isNew }
+    func isHungHost(_ machine: Machine) -> Bool { !createsMachines && machine.condition == .hung && !machine.isNew }
 
     /// Returns the pending size changes for a pool, removals first.
     /// - Parameter successors: The new machines of unfinished replacements, which aren't part of a growth.
@@ -13,7 +13,7 @@ extension KeeperObservation {
         let requestedSize: Int? = own.first { $0.kind == .grow }?.size
         let members = self.members(of: pool)
         let leaving = self.leaving
-        let silent: [String] = members.filter { isSilentHost($0) }.map(\.name)
+        let silent: [String] = members.filter { isHungHost($0) }.map(\.name)
         let going: [String] = own.flatMap(\.machines).filter { !silent.contains($0) }
         let removals: [KeeperRepair] = going.isEmpty ? [] : [KeeperRepair(kind: .shrink, pool: pool, machines: going)]
         let begun: [String] = members.filter { $0.isNew && !leaving.contains($0.name) && !successors.contains($0.name) }.map(\.name)

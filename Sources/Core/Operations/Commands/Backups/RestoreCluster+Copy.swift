@@ -119,7 +119,7 @@ extension RestoreCluster {
     }
 }
 
-extension ClusterSession {
+extension OpenCluster {
     /// Finishes a restore once the cluster matches its spec, and removes traces of earlier keys that the backup brought back.
     func finishRestore() async throws {
         let state = try await session.known()

@@ -34,7 +34,7 @@ public struct DeleteCluster: Sendable {
             if let state, isPlaceGiven { place = try await context.place(of: state, following: lostAt) }
             place.isForDeletion = true
             place.inventory?.forgetsUnreachableHosts = forgetsMachines
-            return try await ClusterSession.open(context, session, place: place) { open in
+            return try await OpenCluster.open(context, session, place: place) { open in
                 let cloud = open.cloud
                 let identity: ClusterIdentity
                 var objection: SlipwayError?
@@ -226,7 +226,7 @@ public struct DeleteCluster: Sendable {
     }
 }
 
-extension ClusterSession {
+extension OpenCluster {
     /// Returns the error for whatever the cloud would refuse to delete. Meeting that halfway would leave a cluster that neither works nor
     /// is gone.
     fileprivate func refusal(ofDeletion plan: Plan) async throws -> SlipwayError? {

@@ -51,7 +51,7 @@ public struct RotateCluster: Sendable {
     private func refuseSilentWorkers(in session: any StateSession) async throws {
         let state = try await session.known()
         guard state.desired.spec.cloud.provider.traits.usesExistingHosts else { return }
-        let seen = try await ClusterSession.open(context, session, place: state.place) { try await $0.observe() }
+        let seen = try await OpenCluster.open(context, session, place: state.place) { try await $0.observe() }
         for node in seen.cluster.nodes where node.isReady {
             guard case .unreachable(let reason) = seen.hosts[node.name] else { continue }
             throw SlipwayError(
@@ -111,7 +111,7 @@ public struct RotateCluster: Sendable {
         // Slipway release may have lost count of the secrets' generation.
         let seen =
             if kinds.contains(.authorities) { try await context.observeComparingClocks(in: session) } else {
-                try await ClusterSession.open(context, session, place: state.place) { try await $0.observe() }
+                try await OpenCluster.open(context, session, place: state.place) { try await $0.observe() }
             }
         let latest = (seen.hosts.values.compactMap(\.facts?.secrets) + [seen.cloud.latestSecrets].compactMap(\.self))
             .max { $0.generation < $1.generation }
@@ -180,7 +180,7 @@ public struct RotateCluster: Sendable {
     }
 
     /// Restarts the pods on machines that the roll doesn't replace, such as a single control plane machine.
-    private func restartPods(leftBy roll: Plan, _ consents: Consents, by open: ClusterSession) async throws {
+    private func restartPods(leftBy roll: Plan, _ consents: Consents, by open: OpenCluster) async throws {
         let state = try await open.session.known()
         let going = roll.targets(of: .deleteMachine)
         let staying = state.machines.values.filter { $0.isNode && $0.providerID != nil && !going.contains($0.name) }.map(\.name).sorted()
@@ -240,7 +240,7 @@ public struct RotateCluster: Sendable {
     }
 
     /// Saves the keys before any machine gets them. A key that only a machine has can be lost, with everything it encrypted.
-    private func save(_ secrets: ClusterSecrets, before stage: ReviewedStage, by open: ClusterSession) async throws {
+    private func save(_ secrets: ClusterSecrets, before stage: ReviewedStage, by open: OpenCluster) async throws {
         context.reportIfCreated(try await open.session.saveSecrets(secrets.encoded()))
         // From this stage on, an outdated copy of the store can't log in, so only this tag reveals it. Before the first stage there may be
         // no network to tag.

@@ -18,7 +18,7 @@ extension LossAnalysis {
             let working = machines.filter { machine in
                 // If the login failed, the node is the only sign that the machine works.
                 guard seen.hosts[machine.name]?.facts != nil else { return machine.condition == .healthy }
-                return !machine.lacksEtcd
+                return !machine.isOutOfQuorum
             }
             let running: [String] = working.map(\.name)
             let knownVoters = ControlPlaneMembers.known(seen)?.filter { !$0.isLearner }

@@ -83,7 +83,7 @@ extension LossAnalysis {
         for (index, machine) in keeper.machines.enumerated() where lost.contains(machine.name) {
             let name = loss.kind == .machine ? Self.placeholder : machine.name
             observation.machines[index].name = name
-            observation.machines[index].lacksEtcd = false
+            observation.machines[index].isOutOfQuorum = false
             if machine.condition != .gone {
                 observation.machines[index].condition = condition
             }

@@ -147,7 +147,7 @@ public struct LossAnalysis {
         ranked.sort { $1.severity.lexicographicallyPrecedes($0.severity) }
         let scenarios = ranked.map(\.scenario)
 
-        let alreadyDown = keeper.machines.filter { $0.condition != .healthy || $0.lacksEtcd }
+        let alreadyDown = keeper.machines.filter { $0.condition != .healthy || $0.isOutOfQuorum }
         return LossForecast(
             cluster: state.name, target: target, survives: scenarios.allSatisfy(\.survives), verdict: .init(scenarios.flatMap(\.findings)),
             alreadyDown: alreadyDown.map(\.name), scenarios: scenarios, ignored: describeIgnoredRules())

@@ -5,7 +5,7 @@ import Planning
 import StateStore
 
 /// The clients of one locked cluster. It observes the cluster and runs reviewed plans, and remembers nothing about either.
-struct ClusterSession: Sendable {
+struct OpenCluster: Sendable {
     let context: OperationContext
     let session: any StateSession
     let clients: ClusterClients
@@ -17,9 +17,9 @@ struct ClusterSession: Sendable {
     /// Opens a locked cluster for `work` and closes its connections afterwards, even if it fails.
     static func open<Result: Sendable>(
         _ context: OperationContext, _ session: any StateSession, place: CloudLocation,
-        _ work: (ClusterSession) async throws -> Result
+        _ work: (OpenCluster) async throws -> Result
     ) async throws -> Result {
-        let open = try ClusterSession(context, session: session, place: place)
+        let open = try OpenCluster(context, session: session, place: place)
         return try await open.clients.closing { try await work(open) }
     }
 

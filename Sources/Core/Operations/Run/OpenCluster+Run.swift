@@ -5,7 +5,7 @@ import Foundation
 import Planning
 import StateStore
 
-extension ClusterSession {
+extension OpenCluster {
     /// Mirrors deletion protection in a network tag, so that it survives the loss of the state.
     private func protectTags(_ state: ClusterState, seen: CloudObservation) async throws {
         let wanted = state.desired.spec.deletionProtection

@@ -1,7 +1,7 @@
 import ClusterModel
 import Planning
 
-extension ClusterSession {
+extension OpenCluster {
     /// Checks that the cloud is usable. An existing cluster's hosts are checked even in a preview, which would otherwise take hosts that
     /// refuse the login for hosts that are down.
     /// - Parameter appliesSpec: whether to check what the spec newly asks of the catalog, too, and to warn about what it is losing.

@@ -1,6 +1,6 @@
 import ClusterModel
 
-extension ClusterSession {
+extension OpenCluster {
     /// Describes where a plan takes effect, so that the user notices a wrong cloud or account before applying it.
     /// - Parameter state: nil for a cluster that was found by its tags.
     func location(of state: ClusterState?, region: String?) async -> String {
