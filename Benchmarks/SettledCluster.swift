@@ -74,7 +74,7 @@ struct SettledCluster {
         observation.hosts[definition.name] = .reached(
             HostFacts(
                 specDigest: try content.specDigest(definition), binaries: state.desired.spec.kubernetesVersion,
-                services: Dictionary(uniqueKeysWithValues: services.map { ($0, "active") }), hasEtcdData: definition.role == .controlPlane,
+                services: Dictionary(uniqueKeysWithValues: services.map { ($0, .active) }), hasEtcdData: definition.role == .controlPlane,
                 bootID: "boot-1", certificatesUntil: Int(Self.now.timeIntervalSince1970) + 365 * 86400,
                 recoveryDigest: definition.role == .controlPlane ? content.recoveryDigest : nil))
         let wanted = content.node(definition)

@@ -286,7 +286,7 @@ import Testing
 
             """, to: "bin/systemctl", mode: 0o755)
         let result = try await Shell.run("PATH=\(folder.path)/bin:$PATH\n" + redirected(ObservationScript.text))
-        #expect(try ObservationScript.facts(from: result.output).services == [.etcd: "failed", .podBridge: "active"])
+        #expect(try ObservationScript.facts(from: result.output).services == [.etcd: .failed, .podBridge: .active])
     }
 
     @Test func etcdStatusIsParsed() async throws {

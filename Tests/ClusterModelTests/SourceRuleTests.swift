@@ -34,6 +34,10 @@ import Testing
         #expect(counts.count > 1 && crowded.isEmpty, "split these by job: \(crowded)")
     }
 
+    @Test func stateOfAServiceIsNeverComparedAsText() throws {
+        #expect(try Self.lines(matching: #"[=!]= "(active|inactive|activating)""#).map { "\($0.file): \($0.text)" } == [])
+    }
+
     @Test func filesAreReadOnlyWithALimit() throws {
         let unlimited = #"contentsOfFile|(Data|String)\(contentsOf:|contents\(atPath|readToEnd|readDataToEndOfFile|upTo: (Int)?\.max"#
         #expect(try Self.lines(matching: unlimited).map(\.text) == [])

@@ -79,7 +79,7 @@ struct EndState: Equatable {
         for network in simulator.networks.values {
             if network.cluster.uid != state?.uid { problems.append("a network is orphaned: \(network.cluster)") }
             if state?.desired.spec.cloud.settings.usesFloatingAddressService == true,
-                network.addressHolder.flatMap({ simulator.machines[$0] })?.services[.apiserver] != "active"
+                network.addressHolder.flatMap({ simulator.machines[$0] })?.services[.apiserver] != .active
             {
                 problems.append("the floating address is on \(network.addressHolder ?? "no machine"), which runs no API server")
             }

@@ -65,7 +65,7 @@ import Testing
             #expect(try await !works(script, on: "a", in: simulator), "\(script.name)")
         }
         let facts = try await facts("a", in: simulator)
-        #expect(facts.services[.etcd] == "active" && facts.etcd?.leader == nil && facts.etcd?.members == [])
+        #expect(facts.services[.etcd] == .active && facts.etcd?.leader == nil && facts.etcd?.members == [])
     }
 
     @Test func memberStartedAloneDoesNotRespondUntilQuorum() async throws {
@@ -77,10 +77,10 @@ import Testing
         }
         #expect(try await works(EtcdBackup.snapshotScript(keep: 2, atRest: true), on: "a", in: simulator))
         let alone = try await facts("a", in: simulator)
-        #expect(alone.services[.etcd] == "activating" && alone.etcd == nil)
+        #expect(alone.services[.etcd] == .activating && alone.etcd == nil)
         try await start("b", in: simulator)
         let facts = try await facts("a", in: simulator)
-        #expect(facts.services[.etcd] == "active" && facts.etcd?.knowsMembers == true)
+        #expect(facts.services[.etcd] == .active && facts.etcd?.knowsMembers == true)
     }
 
     @Test func deadMemberBlocksAllChangesExceptItsRemoval() async throws {

@@ -15,7 +15,7 @@ struct HostSurvey: Sendable, Equatable {
         var checksums: [String: String] = [:]
         var executables: Set<String> = []
         /// The systemd state of each unit, such as `active`.
-        var states: [String: String] = [:]
+        var states: [String: ServiceState] = [:]
         var disabledUnits: Set<String> = []
         var lacksKeepalived = false
     }
@@ -48,7 +48,7 @@ struct HostSurvey: Sendable, Equatable {
     /// Whether any of a node's services may be running. A host without a table of peers doesn't report them.
     var runsNode: Bool {
         guard let states = installation?.states else { return !isStopped }
-        return Self.nodeUnits.contains { !["inactive", "failed"].contains(states[$0] ?? "inactive") }
+        return Self.nodeUnits.contains { states[$0]?.isStopped == false }
     }
 
     /// Returns whether the disk has the data of the machine with this token.
@@ -76,7 +76,7 @@ struct HostSurvey: Sendable, Equatable {
             var found = Installation(executables: Set(facts.all("executable")))
             for row in facts.rows("checksum") where row.count == 2 { found.checksums[row[1]] = row[0] }
             for row in facts.rows("unit") where row.count >= 2 {
-                found.states[row[0]] = row[1]
+                found.states[row[0]] = ServiceState(rawValue: row[1])
                 if row.last == "disabled" { found.disabledUnits.insert(row[0]) }
             }
             found.lacksKeepalived = facts.all("lacks").contains("keepalived")

@@ -135,10 +135,10 @@ extension PeerTable {
             if !isIntact || file.mode == "755" && !found.executables.contains(file.path) { changed.append(file.path) }
         }
         var lasting = Self.lastingUnits(among: files)
-        if floating != nil, found.states[NodeService.apiserver.unit] == "active" { lasting.append(FloatingAddress.unit) }
-        var stopped = lasting.filter { ["inactive", "failed"].contains(found.states[$0] ?? "") }
+        if floating != nil, found.states[NodeService.apiserver.unit] == .active { lasting.append(FloatingAddress.unit) }
+        var stopped = lasting.filter { found.states[$0]?.isStopped == true }
         // If its rules can't be loaded, it keeps starting.
-        if inventory.closesPorts, found.states[HostFirewall.unit] != "active" { stopped.append(HostFirewall.unit) }
+        if inventory.closesPorts, found.states[HostFirewall.unit] != .active { stopped.append(HostFirewall.unit) }
         let disabled = files.compactMap(Self.unit).filter(found.disabledUnits.contains)
         let missing: [String] = floating != nil && found.lacksKeepalived ? ["keepalived is missing"] : []
         return missing + changed.map { "\($0) was changed" } + stopped.map { "\($0) is stopped" } + disabled.map { "\($0) is disabled" }

@@ -25,7 +25,7 @@ extension Simulator.Contents {
                         (["\(binaries)"] + (facts.companions ?? [])).map { $0 + "\n" }.joined())
                 }
                 machine.services = facts.services
-                machine.enabled = Set(facts.services.filter { $0.value == "active" }.keys)
+                machine.enabled = Set(facts.services.filter { $0.value == .active }.keys)
                 machine.hasEtcdData = facts.hasEtcdData
                 machine.damagedFiles = Set(facts.damagedFiles)
                 machine.specDigest = facts.specDigest
@@ -34,11 +34,11 @@ extension Simulator.Contents {
                 machine.release = facts.release
                 machine.settingsSummary = facts.settings.map(NodeSettings.encoded(summary:))
                 machine.recoveryDigest = facts.recoveryDigest
-                machine.hasPauseImage = facts.services[.kubelet] == "active"
+                machine.hasPauseImage = facts.services[.kubelet] == .active
             } else if case .initialised = state.etcd {
                 let services = record.role == .controlPlane ? NodeService.allCases : NodeService.node
                 machine.services = Dictionary(
-                    uniqueKeysWithValues: services.map { ($0, record.status == .running ? "active" : "inactive") })
+                    uniqueKeysWithValues: services.map { ($0, record.status == .running ? .active : .inactive) })
                 machine.enabled = Set(services)
                 machine.hasPauseImage = true
                 machine.hasEtcdData = record.role == .controlPlane

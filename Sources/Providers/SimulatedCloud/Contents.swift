@@ -81,7 +81,7 @@ extension Simulator {
         public var files: [String: SimulatedFile] = [:]
         /// The paths in `files` that come from the spec's `files`.
         var userFiles: Set<String>?
-        public var services: [NodeService: String] = [:]
+        public var services: [NodeService: ServiceState] = [:]
         public var enabled: Set<NodeService> = []
         /// The release that kubelet was started with. It keeps running that release even if the binary changes.
         public var kubeletRelease: String?
@@ -228,7 +228,7 @@ extension Simulator.Contents {
 extension Simulator.Machine {
     mutating func halt() {
         record.status = .stopped
-        for service in services.keys { services[service] = "inactive" }
+        for service in services.keys { services[service] = .inactive }
     }
 
     /// The public address, which changes with every boot.
@@ -241,13 +241,13 @@ extension Simulator.Machine {
         needsReboot = nil
         if record.accessAddress != nil { record.accessAddress = accessAddress }
         bootedAt = moment.end(of: .boot, record.name)
-        for service in services.keys { services[service] = "inactive" }
+        for service in services.keys { services[service] = .inactive }
         for service in NodeService.allCases where enabled.contains(service) && services[service] != nil { activate(service, moment) }
     }
 
     /// Starts a service, which becomes healthy after its simulated latency.
     mutating func activate(_ service: NodeService, _ moment: Moment) {
-        if services[service] != "active" {
+        if services[service] != .active {
             if service == .etcd { hasFoundQuorum = nil }
             if service == .kubelet {
                 kubeletRelease = binariesVersion
@@ -257,7 +257,7 @@ extension Simulator.Machine {
                 of: .start(of: service), "\(service.rawValue) on \(record.name)", from: bootedAt.map { max($0, moment.now) })
             if service == .kubelet { joinedAt = moment.end(of: .join, record.name, from: healthyAt[service]) }
         }
-        services[service] = "active"
+        services[service] = .active
         enabled.insert(service)
         if service == .kubelet {
             // Kubelet starts with its initial certificate and rotates it by itself.
@@ -267,7 +267,7 @@ extension Simulator.Machine {
     }
 
     func isHealthy(_ service: NodeService, _ moment: Moment) -> Bool {
-        guard services[service] == "active", moment.isPast(healthyAt[service]) else { return false }
+        guard services[service] == .active, moment.isPast(healthyAt[service]) else { return false }
         return ![.etcd, .apiserver].contains(service) || servesUntil.map { $0 > moment.now } ?? true
     }
 
@@ -275,8 +275,8 @@ extension Simulator.Machine {
     func respondsToEtcdctl(_ moment: Moment) -> Bool { isHealthy(.etcd, moment) && hasFoundQuorum == true }
 
     /// Returns the service's state as systemd would report it.
-    func status(of service: NodeService, _ moment: Moment) -> String? {
-        guard services[service] == "active" else { return services[service] }
-        return (service == .etcd ? respondsToEtcdctl(moment) : moment.isPast(healthyAt[service])) ? "active" : "activating"
+    func status(of service: NodeService, _ moment: Moment) -> ServiceState? {
+        guard services[service] == .active else { return services[service] }
+        return (service == .etcd ? respondsToEtcdctl(moment) : moment.isPast(healthyAt[service])) ? .active : .activating
     }
 }

@@ -121,7 +121,7 @@ enum MachineScript {
             if machine.crashes != nil { return .success(machine.watch(services)) }
         case .stopServices(let services): machine.stop(services)
         case .readKubeletState:
-            return .success([NodeService.kubelet, .containerd].map { (machine.status(of: $0, moment) ?? "inactive") + "\n" }.joined())
+            return .success([NodeService.kubelet, .containerd].map { "\(machine.status(of: $0, moment) ?? .inactive)\n" }.joined())
         case .watchServices(let services): return .success(machine.watch(services))
         case .listUnhealthyServices(let services, let skipsStopped):
             return .success(machine.unhealthy(services, skipsStopped: skipsStopped, hasQuorum: contents.hasQuorum(cluster, moment), moment))
@@ -134,7 +134,7 @@ enum MachineScript {
             if !othersHaveEtcdData() { etcd.forget() }
             if disables { machine.enabled.remove(.etcd) }
             machine.files[EtcdFormation.path] = nil
-            machine.services[.etcd] = machine.services[.etcd].map { _ in "inactive" }
+            machine.services[.etcd] = machine.services[.etcd].map { _ in .inactive }
         case .checkEtcdResponds: return .status(etcdResponds())
         case .checkEtcdHealth: return .status(etcdServes() && etcd.member(machine.etcdID)?.isLearner == false)
         case .listEtcdMembers: return .printing(etcdServes() ? etcd.listing : nil)

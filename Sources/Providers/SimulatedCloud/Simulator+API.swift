@@ -87,7 +87,7 @@ private struct SimulatedAPI: ClusterAccess {
     func version() async throws -> String {
         let version = try await simulator.read(.apiRead, "api version") { contents in
             uid(contents).flatMap { uid in
-                contents.machines.values.first { $0.cluster.uid == uid && $0.services[.apiserver] == "active" }?.binariesVersion
+                contents.machines.values.first { $0.cluster.uid == uid && $0.services[.apiserver] == .active }?.binariesVersion
             }
         }
         guard let version else { throw unreachable() }
@@ -303,7 +303,7 @@ private struct SimulatedAPI: ClusterAccess {
         if path.hasPrefix("/api/v1/configmaps?fieldSelector") {
             let trusted = try await simulator.read(.apiRead, "api root authority") { contents in
                 uid(contents).flatMap { uid in
-                    contents.machines.values.first { $0.cluster.uid == uid && $0.services[.controllerManager] == "active" }
+                    contents.machines.values.first { $0.cluster.uid == uid && $0.services[.controllerManager] == .active }
                 }?.text(NodePaths.authority(.kubernetes))
             }
             guard let trusted else { throw unreachable() }
@@ -370,7 +370,7 @@ extension Simulator.Contents {
                 if networks[uid]?.register(machine, moment) == true { index.nodeLog[uid, default: []].append(machine.record.name) }
                 // A starting kubelet stays unsettled, because its node changes as time passes.
                 let isReady = machine.isHealthy(.kubelet, moment) && moment.isPast(machine.joinedAt)
-                guard isReady || machine.services[.kubelet] != "active" else { continue }
+                guard isReady || machine.services[.kubelet] != .active else { continue }
             }
             index.unsettled.remove(key)
         }

@@ -26,7 +26,7 @@ extension Simulator.Machine {
             var damagedFiles: [String]
             var binaries: String
             var companions: [String]
-            var services: [String: String]
+            var services: [String: ServiceState]
             var hasEtcdData: Bool
             var isFormingEtcd: Bool
             var bootID: String
@@ -58,7 +58,7 @@ extension Simulator.Machine {
             etcd = Etcd(status: [["Status": Status(header: ["member_id": own], leader: leader)]], members: members)
         }
         var damaged = damagedFiles
-        if specDigest != nil, !hasPauseImage, services[.kubelet] == "active", services[.containerd] == "active" {
+        if specDigest != nil, !hasPauseImage, services[.kubelet] == .active, services[.containerd] == .active {
             damaged.insert(DamagedItem(.image, NodeImages.pause).description)
         }
         var facts = Facts(
@@ -116,7 +116,7 @@ extension Simulator.Machine {
             if path.hasPrefix(NodePaths.units + "/"), let service = NodeService.allCases.first(where: { path.hasSuffix("/" + $0.unit) }),
                 services[service] == nil
             {
-                services[service] = "inactive"
+                services[service] = .inactive
             }
         }
         if changed.contains(where: { text($0).hasPrefix("-----BEGIN CERTIFICATE-----") }) { servesUntil = nil }
@@ -128,7 +128,7 @@ extension Simulator.Machine {
             // Without data, etcd's unit starts only with a formation file.
             if service == .etcd, !hasEtcdData {
                 guard files[EtcdFormation.path] != nil, let id = etcd.start(record.name, formation: text(EtcdFormation.path)) else {
-                    services[.etcd] = "failed"
+                    services[.etcd] = .failed
                     continue
                 }
                 hasEtcdData = true
@@ -139,20 +139,20 @@ extension Simulator.Machine {
     }
 
     mutating func stop(_ stopped: [NodeService]) {
-        for service in stopped { services[service] = "inactive" }
+        for service in stopped { services[service] = .inactive }
     }
 
     /// Returns the output of `ServiceStability.script`. A crashing machine's services have restarted once more each time.
     mutating func watch(_ watched: [NodeService]) -> String {
         crashes = crashes.map { $0 + 1 }
         return NodeService.allCases.filter(watched.contains)
-            .map { "Id=\($0.unit)\nActiveState=\(services[$0] ?? "inactive")\nNRestarts=\(crashes ?? 0)\n" }.joined(separator: "\n")
+            .map { "Id=\($0.unit)\nActiveState=\(services[$0] ?? .inactive)\nNRestarts=\(crashes ?? 0)\n" }.joined(separator: "\n")
     }
 
     /// Returns the names of the unhealthy services, separated by spaces.
     func unhealthy(_ checked: [NodeService], skipsStopped: Bool, hasQuorum: Bool, _ moment: Moment) -> String {
         let sick = checked.filter { service in
-            if skipsStopped, [nil, "inactive"].contains(services[service]) { return false }
+            if skipsStopped, [nil, .inactive].contains(services[service]) { return false }
             // Without a quorum, neither etcd nor the API server becomes healthy after a start.
             if [.etcd, .apiserver].contains(service), !hasQuorum { return true }
             return !isHealthy(service, moment)

@@ -60,7 +60,9 @@ extension RandomScenario {
         let (contents, state) = (harness.contents, try await harness.store.readState("demo"))
         log.append("the state lists \(state?.machines.controlPlane.map(\.name) ?? [])")
         for (name, machine) in contents.machines.sorted(by: { $0.key < $1.key }) where machine.record.role == .controlPlane {
-            log.append("\(name): \(machine.record.status), etcd \(machine.services[.etcd] ?? "absent"), has data: \(machine.hasEtcdData)")
+            log.append(
+                "\(name): \(machine.record.status), etcd \(machine.services[.etcd]?.rawValue ?? "absent"), has data: \(machine.hasEtcdData)"
+            )
         }
         log += contents.networks.values.flatMap { $0.etcd.members }.map { "etcd has \($0)" }
         let plan = try? await UpdateCluster(harness.context())("demo", yes: false) { _ in }.plan

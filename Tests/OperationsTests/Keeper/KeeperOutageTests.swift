@@ -46,7 +46,7 @@ import Testing
         try await withKeeper { harness, keeper in
             harness.freeze(Harness.worker)
             harness.freeze(Harness.controlPlaneNode)
-            harness.simulator.machine(Harness.controlPlaneNode) { ($0.services[.etcd], $0.services[.apiserver]) = ("failed", "failed") }
+            harness.simulator.machine(Harness.controlPlaneNode) { ($0.services[.etcd], $0.services[.apiserver]) = (.failed, .failed) }
             if controlPlaneIsGone { harness.remove(Harness.controlPlaneNode) }
             harness.remove("demo-batch-b-1")
             try keeper.scaler.requestChange("nodes") { try $0.grow(by: 2) }

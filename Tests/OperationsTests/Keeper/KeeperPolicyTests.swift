@@ -39,7 +39,7 @@ import Testing
 
     private func hang(_ machine: String, _ harness: Harness) {
         harness.freeze(machine)
-        harness.simulator.machine(machine) { ($0.services[.etcd], $0.services[.apiserver]) = ("failed", "failed") }
+        harness.simulator.machine(machine) { ($0.services[.etcd], $0.services[.apiserver]) = (.failed, .failed) }
     }
 
     // MARK: Control plane
@@ -73,7 +73,7 @@ import Testing
         try await withKeeper { harness, keeper async throws in
             harness.remove(Self.second)
             if onlyEtcd {
-                harness.simulator.machine("demo-control-plane-c-3") { $0.services[.etcd] = "failed" }
+                harness.simulator.machine("demo-control-plane-c-3") { $0.services[.etcd] = .failed }
             } else {
                 hang("demo-control-plane-c-3", harness)
             }
@@ -88,7 +88,7 @@ import Testing
             let server = harness.server()
             let keeper = KeptCluster("demo", by: server)
             #expect(try await harness.runRound(keeper, after: 3600) == .watching, "\(keeper.status.detail)")
-            harness.simulator.machine(Self.second) { $0.services[.etcd] = "failed" }
+            harness.simulator.machine(Self.second) { $0.services[.etcd] = .failed }
             #expect(try await harness.runRound(keeper, times: 4) == .needsPerson)
             #expect(keeper.status.detail.hasPrefix("etcd is down on \(Self.second)"), "\(keeper.status.detail)")
             #expect(server.board.metrics.contains("slipway_keeper_needs_attention{cluster=\"demo\"} 1\n"))
@@ -194,7 +194,7 @@ import Testing
 
     @Test func waitEndsAtAFixedTimeOfDay() async throws {
         try await withKeeper { harness, keeper async throws in
-            harness.simulator.machine(Harness.worker) { $0.services[.kubelet] = "failed" }
+            harness.simulator.machine(Harness.worker) { $0.services[.kubelet] = .failed }
             try await harness.runRound(keeper)
             let first = keeper.status.detail
             #expect(first.contains(/; its kubelet is restarted at \d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ$/), "\(first)")

@@ -111,7 +111,7 @@ import Testing
     @Test(arguments: [true, false]) func deadKubeletIsRestartedAndThenItsMachineReplaced(restartHelps: Bool) async throws {
         try await withCluster { harness throws in
             let keeper = harness.keeper()
-            func kill() { harness.simulator.machine(Harness.worker) { $0.services[.kubelet] = "failed" } }
+            func kill() { harness.simulator.machine(Harness.worker) { $0.services[.kubelet] = .failed } }
             kill()
             #expect(try await harness.watch(keeper, for: 285) == .waiting && harness.simulator.changes.all.isEmpty)
             try await harness.runRound(keeper)
@@ -198,7 +198,7 @@ import Testing
             harness.simulator.fail(nil)
             harness.simulator.machine(Harness.worker) { thawed in
                 thawed.hangs = false
-                thawed.services[.kubelet] = "active"
+                thawed.services[.kubelet] = .active
             }
             #expect(try await harness.runRound(keeper, times: 2, after: 600) == .watching, "\(keeper.status.detail)")
             #expect(try await harness.workers == [Harness.worker, "demo-nodes-a-2", "demo-nodes-a-3"])
@@ -214,7 +214,7 @@ import Testing
             harness.freeze(Harness.worker)
             harness.simulator.fail { [simulator = harness.simulator] what, _ in
                 guard what.hasPrefix("createMachine") else { return nil }
-                simulator.machine(Harness.worker) { ($0.hangs, $0.services[.kubelet]) = (false, "active") }
+                simulator.machine(Harness.worker) { ($0.hangs, $0.services[.kubelet]) = (false, .active) }
                 return nil
             }
             #expect(try await harness.watch(keeper, for: 600) == .watching, "\(keeper.status.detail)")
@@ -260,7 +260,7 @@ import Testing
                 harness.freeze("demo-nodes-a-2")
                 wanted = .held
             case .noAPI:
-                harness.simulator.machine(Harness.controlPlaneNode) { $0.services[.apiserver] = "failed" }
+                harness.simulator.machine(Harness.controlPlaneNode) { $0.services[.apiserver] = .failed }
                 wanted = .held
             case .noLogin:
                 harness.simulator.machine(Harness.controlPlaneNode) { $0.hangs = true }
@@ -590,7 +590,7 @@ extension Harness {
     func freeze(_ machine: String) {
         simulator.machine(machine) { frozen in
             frozen.hangs = true
-            frozen.services[.kubelet] = "failed"
+            frozen.services[.kubelet] = .failed
         }
     }
 }

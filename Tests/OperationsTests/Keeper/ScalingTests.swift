@@ -506,7 +506,7 @@ import Testing
             harness.simulator.machine(Harness.worker) { machine in
                 machine.hangs = true
                 machine.record.isSilent = true
-                machine.services[.kubelet] = "failed"
+                machine.services[.kubelet] = .failed
             }
             #expect(try await harness.runRound(keeper, times: 2, after: 3600) == .needsPerson)
             let oldest = try ids(keeper)[0]

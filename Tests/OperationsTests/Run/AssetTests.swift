@@ -93,7 +93,7 @@ import Testing
     @Test func updateWithoutNewMachinesNeedsNoBinaries() async throws {
         try await Harness.withCluster { harness in
             let context = context(harness, missing: .kubelet, .unreachable)
-            harness.simulator.machine(Harness.worker) { $0.services[.proxy] = "inactive" }
+            harness.simulator.machine(Harness.worker) { $0.services[.proxy] = .inactive }
             _ = try await UpdateCluster(context)("demo", yes: true) { _ in }
             #expect(try await harness.validate() == [:])
         }

@@ -248,7 +248,7 @@ import Testing
             harness.events.watch { [simulator = harness.simulator] event in
                 guard event.kind == .stepStarted, event.action == step, event.address?.machine == Harness.worker else { return }
                 simulator.machine(Harness.worker) { machine in
-                    if step == .connect { machine.hangs = true } else { machine.services[.kubelet] = "failed" }
+                    if step == .connect { machine.hangs = true } else { machine.services[.kubelet] = .failed }
                 }
             }
             try await reconcile(Self.spec { $0.pools[0].instanceType = "local.medium" }, on: harness)
@@ -319,7 +319,7 @@ import Testing
                 }
             }
             try await harness.update(spec(3, "local.medium"))
-            harness.simulator.machine("demo-nodes-a-3") { $0.services[.kubelet] = "inactive" }
+            harness.simulator.machine("demo-nodes-a-3") { $0.services[.kubelet] = .inactive }
             let preview = try await preview(spec(3, "local.medium"), on: harness)
             #expect(preview.intent == .roll && preview.disruptions.isEmpty)
             #expect(preview.forecast?.disruptions.map(\.machine) == ["demo-nodes-a-1", "demo-nodes-a-2"])

@@ -37,10 +37,10 @@ import Testing
 
     /// New machines are validated against this filtered observation, so an unreachable backup bucket can't stop a roll halfway.
     @Test func lateBackupsAreIgnoredWhenValidatingMachines() {
-        let late = HostFacts(specDigest: "a", services: [.etcd: "active"], backupAge: Seconds(90_000), unsentBackupAge: Seconds(90_000))
+        let late = HostFacts(specDigest: "a", services: [.etcd: .active], backupAge: Seconds(90_000), unsentBackupAge: Seconds(90_000))
         let seen = Observation(cloud: CloudObservation(network: nil), hosts: [Harness.controlPlaneNode: .reached(late)])
         #expect(
-            seen.ignoringCordonsAndBackups.hosts[Harness.controlPlaneNode]?.facts == HostFacts(specDigest: "a", services: [.etcd: "active"])
+            seen.ignoringCordonsAndBackups.hosts[Harness.controlPlaneNode]?.facts == HostFacts(specDigest: "a", services: [.etcd: .active])
         )
     }
 

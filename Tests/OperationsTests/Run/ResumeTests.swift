@@ -149,7 +149,7 @@ import Testing
             }
             try await harness.expectUnlocked()
             let services = harness.simulator.with { $0.machines[Harness.controlPlaneNode]?.services }
-            #expect(services?[.apiserver] == "active", "independent steps finish")
+            #expect(services?[.apiserver] == .active, "independent steps finish")
             harness.simulator.fail(nil)
             _ = try await harness.create()
             #expect(try await harness.validate() == [:])

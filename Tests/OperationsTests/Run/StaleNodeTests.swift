@@ -30,7 +30,7 @@ import Testing
                 network.nodes.append(NodeObservation(name: Self.manual))
                 network.nodes.sort { $0.name < $1.name }
             }
-            if isAPIDown { harness.simulator.machine(Harness.controlPlaneNode) { $0.services[.apiserver] = "inactive" } }
+            if isAPIDown { harness.simulator.machine(Harness.controlPlaneNode) { $0.services[.apiserver] = .inactive } }
             try await body(harness)
         }
     }

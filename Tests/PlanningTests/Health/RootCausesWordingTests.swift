@@ -24,7 +24,7 @@ import Testing
         let dead = try #require(model.state.machines.values.filter { $0.role == .worker }.map(\.name).min())
         model.observation.hosts[dead] = .unreachable(reason: "timed out")
         model.observation.cluster.names = APIHealth(status: .unreachable, details: ["timed out"])
-        model.change("demo-control-plane-a-1") { $0.services[.scheduler] = "failed" }
+        model.change("demo-control-plane-a-1") { $0.services[.scheduler] = .failed }
         let content = ModelCluster.content
         let found = Validation.report(
             desired: model.desired, state: model.state, observation: model.observation, content: content, now: model.now)

@@ -15,8 +15,8 @@ import Testing
     }
 
     private static func reached(inactive: NodeService? = nil) -> HostObservation {
-        var services: [NodeService: String] = [.kubelet: "active", .etcd: "active", .apiserver: "active"]
-        if let inactive { services[inactive] = "inactive" }
+        var services: [NodeService: ServiceState] = [.kubelet: .active, .etcd: .active, .apiserver: .active]
+        if let inactive { services[inactive] = .inactive }
         return .reached(HostFacts(specDigest: nil, services: services, hasEtcdData: true))
     }
 

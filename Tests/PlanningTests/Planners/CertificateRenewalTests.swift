@@ -66,6 +66,6 @@ import Testing
         #expect(actions.count { $0 == .stopServices } == 3 && actions.count { $0 == .installContent } == 3)
         try model.converge()
         #expect(try model.plan().isEmpty)
-        #expect(model.observation.hosts.values.allSatisfy { $0.facts?.services[.etcd] != "inactive" })
+        #expect(model.observation.hosts.values.allSatisfy { $0.facts?.services[.etcd] != .inactive })
     }
 }

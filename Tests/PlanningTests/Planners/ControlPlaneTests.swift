@@ -98,7 +98,7 @@ import Testing
     @Test func unhealthyNodeIsUpdatedFirst() throws {
         var model = try converged()
         for controlPlaneNode in Self.controlPlane { model.change(controlPlaneNode) { $0.specDigest = "another" } }
-        model.change(Self.controlPlane[2]) { $0.services[.apiserver] = "failed" }
+        model.change(Self.controlPlane[2]) { $0.services[.apiserver] = .failed }
         let contents = contentSteps(try model.plan())
         #expect(contents.map(\.address.name) == [Self.controlPlane[2], Self.controlPlane[0], Self.controlPlane[1]])
         #expect(contents[1].after.contains(contents[0].id))
@@ -304,7 +304,7 @@ import Testing
         var model = try converged()
         model.change(Self.controlPlane[1]) { facts in
             facts.hasEtcdData = false
-            facts.services[.etcd] = "failed"
+            facts.services[.etcd] = .failed
             facts.etcd = nil
         }
         let plan = try model.plan()

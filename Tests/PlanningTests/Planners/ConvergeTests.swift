@@ -158,7 +158,7 @@ import Testing
         var model = try converged()
         model.change("demo-control-plane-a-1") { facts in
             facts.hasEtcdData = false
-            facts.services[.etcd] = "failed"
+            facts.services[.etcd] = .failed
         }
         let error = #expect(throws: SlipwayError.self) { try model.plan() }
         #expect(error?.code == .refused)
@@ -214,7 +214,7 @@ import Testing
 
     @Test func stoppedServicesAreStartedAgain() throws {
         var model = try converged()
-        model.change("demo-nodes-a-1") { $0.services[.kubelet] = "inactive" }
+        model.change("demo-nodes-a-1") { $0.services[.kubelet] = .inactive }
         let plan = try model.plan()
         #expect(actions(plan) == ["service/demo-nodes-a-1/node#start-services", "node/demo-nodes-a-1#admit-node"])
         #expect(plan.steps.first?.action == .machine(.startServices(services: [.kubelet])))

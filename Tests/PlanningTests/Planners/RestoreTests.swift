@@ -106,7 +106,7 @@ import Testing
             model.change(name) { facts in
                 facts.hasEtcdData = false
                 facts.etcd = nil
-                facts.services[.etcd] = "inactive"
+                facts.services[.etcd] = .inactive
             }
         }
         if firstIsLost {
@@ -126,7 +126,7 @@ import Testing
         model.change(Self.controlPlane[1]) { facts in
             facts.hasEtcdData = false
             facts.etcd = nil
-            facts.services[.etcd] = "inactive"
+            facts.services[.etcd] = .inactive
         }
         model.observation.cloud.machines.removeAll { $0.name == Self.controlPlane[2] }
         model.observation.hosts[Self.controlPlane[2]] = nil

@@ -70,7 +70,7 @@ struct ModelCluster {
             if let facts = disks.removeValue(forKey: name) {
                 observation.hosts[name] = .reached(facts)
                 let units = observation.cloud.machines[index].role == .controlPlane ? NodeService.controlPlane : []
-                change(name) { facts in for service in units + NodeService.node { facts.services[service] = "active" } }
+                change(name) { facts in for service in units + NodeService.node { facts.services[service] = .active } }
             }
         case .cloud(.setRoute(let podCIDR, let machine)): observation.cloud.routes["\(podCIDR)"] = machine
         case .machine(.installBinaries(let version)): change(name) { $0.binaries = version }
@@ -83,7 +83,7 @@ struct ModelCluster {
         case .machine(.storeRecoveryBundle(let digest)): change(name) { $0.recoveryDigest = digest }
         case .machine(.startServices(let services)):
             let machine = String(name.split(separator: "/")[0])
-            change(machine) { facts in for service in services { facts.services[service] = "active" } }
+            change(machine) { facts in for service in services { facts.services[service] = .active } }
             if services.contains(.etcd), etcdMembers.contains(machine) {
                 formed(machine)
                 updateMemberLists()
@@ -106,7 +106,7 @@ struct ModelCluster {
             updateMemberLists()
         case .machine(.stopServices(let services)):
             let machine = String(name.split(separator: "/")[0])
-            change(machine) { facts in for service in services { facts.services[service] = "inactive" } }
+            change(machine) { facts in for service in services { facts.services[service] = .inactive } }
         case .cluster(.deleteNode): observation.cluster.nodes.removeAll { $0.name == name }
         case .cloud(.deleteRoute(let podCIDR)): observation.cloud.routes["\(podCIDR)"] = nil
         case .cloud(.deleteMachine):
@@ -183,7 +183,7 @@ struct ModelCluster {
     /// Makes every running member report the current member list.
     mutating func updateMemberLists() {
         let listed = etcdMembers.enumerated().map { EtcdFacts.Member(id: UInt64($0.offset + 1), name: $0.element) }
-        for (name, host) in observation.hosts where host.facts?.services[.etcd] == "active" {
+        for (name, host) in observation.hosts where host.facts?.services[.etcd] == .active {
             change(name) { $0.etcd = EtcdFacts(id: listed.first { $0.name == name }?.id ?? 0, leader: 1, members: listed) }
         }
     }
@@ -191,7 +191,7 @@ struct ModelCluster {
     private mutating func formed(_ member: String) {
         change(member) { facts in
             facts.hasEtcdData = true
-            facts.services[.etcd] = "active"
+            facts.services[.etcd] = .active
         }
     }
 

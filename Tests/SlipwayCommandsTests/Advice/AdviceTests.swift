@@ -32,7 +32,7 @@ import Testing
             await shell.expectSuccess("backup", "cluster", "demo")
             shell.simulator.machine(controlPlane) { machine in
                 machine.hasEtcdData = false
-                machine.services[.etcd] = "failed"
+                machine.services[.etcd] = .failed
             }
             return ["validate", "cluster", "demo"]
         },
@@ -43,7 +43,7 @@ import Testing
             await shell.expectSuccess(
                 "create", "cluster", "demo", "--cloud", "local", "--assets", "/m", "--control-plane-count", "3", "--yes")
             let members = shell.simulator.with { $0.machines.keys.filter { $0.contains("control-plane") }.sorted() }
-            for name in members { shell.simulator.machine(name) { $0.services[.etcd] = "inactive" } }
+            for name in members { shell.simulator.machine(name) { $0.services[.etcd] = .inactive } }
             shell.simulator.machine(members[0]) { $0.hasEtcdData = false }
             shell.clock.slowDown()
             return ["validate", "cluster", "demo"]

@@ -51,7 +51,7 @@ import Testing
     {
         try await MatrixCluster(provider: provider, controlPlaneCount: 1).withCopy { shell in
             shell.simulator.machine(try #require(shell.machines(.worker).first).name) {
-                ($0.services[.kubelet], $0.crashes) = ("activating", 0)
+                ($0.services[.kubelet], $0.crashes) = (.activating, 0)
             }
             let run = await shell.run(Shell.arguments("update --yes"))
             #expect(run.code == 1 && run.messages.contains("it keeps crashing") && run.messages.contains("a line of the log"), "\(run)")

@@ -74,7 +74,7 @@ import Testing
     @Test func twoDeadMachinesAreTwoProblemsAndTheControlPlaneComesFirst() async throws {
         try await MatrixCluster(provider: .local, controlPlaneCount: 1).withCopy { shell in
             shell.simulator.with { $0.machines["demo-nodes-a-1"] = nil }
-            shell.simulator.machine("demo-control-plane-a-1") { $0.services[.etcd] = "failed" }
+            shell.simulator.machine("demo-control-plane-a-1") { $0.services[.etcd] = .failed }
             let report = try await validate(shell)
             #expect(report.rootProblems.map(\.address) == ["etcd/demo-control-plane-a-1", "machine/demo-nodes-a-1"])
         }
@@ -84,7 +84,7 @@ import Testing
         try await MatrixCluster(provider: .hosts, controlPlaneCount: 3).withCopy { shell in
             let machine = try #require(shell.machines(.controlPlane).last).name
             shell.simulator.machine(machine) {
-                $0.services[service] = "failed"
+                $0.services[service] = .failed
                 $0.joinedAt = .distantFuture
             }
             let roots = try await validate(shell).rootProblems
@@ -132,7 +132,7 @@ import Testing
         case .gone: simulator.with { $0.machines[machine] = nil }
         case .stopped: try await simulator.stopMachine(ClusterIdentity(name: "demo", uid: try shell.uid), name: machine)
         case .network: simulator.reboot()
-        case .service(let service): simulator.machine(machine) { $0.services[service] = "failed" }
+        case .service(let service): simulator.machine(machine) { $0.services[service] = .failed }
         case .hung, .withoutSSH:
             Self.hang(machine, test.death, in: simulator)
             guard !test.isReplaceable else { return }

@@ -110,7 +110,7 @@ import Testing
         try await Shell.withCluster { shell in
             await shell.run("set", "cluster", "demo", "pools=[{name: nodes, count: 1}, {name: more, count: 1, setupScript: 'false'}]")
             #expect(await shell.run("update", "cluster", "demo", "--yes").code == 1)
-            #expect(shell.simulator.with { $0.machines["demo-more-a-1"]?.services[.kubelet] } == "inactive")
+            #expect(shell.simulator.with { $0.machines["demo-more-a-1"]?.services[.kubelet] } == .inactive)
             await shell.run("set", "cluster", "demo", "pools.more.setupScript=date")
             #expect(await shell.run("update", "cluster", "demo", "--yes").code == 0)
             #expect(setupRuns(shell) == [["false", "date"], []])

@@ -13,7 +13,7 @@ import Testing
             shell.simulator.network(try shell.uid) { $0.deploy(Simulator.Workload("pair"), on: [healthy, silent]) }
             shell.simulator.machine(healthy) { $0.upgrades = ["linux-image-amd64"] }
             shell.simulator.machine(silent) { machine in
-                machine.services[.kubelet] = "failed"
+                machine.services[.kubelet] = .failed
                 machine.seemsReadyUntil = shell.clock.now.addingTimeInterval(90)
             }
             let refused = await shell.run(Shell.arguments("patch --yes"))

@@ -21,9 +21,9 @@ import Testing
                 case .poweredOff: machine.record.status = .stopped
                 case .hung:
                     machine.hangs = true
-                    machine.services[.kubelet] = "failed"
+                    machine.services[.kubelet] = .failed
                 case .stoppedKubelet:
-                    machine.services[.kubelet] = "failed"
+                    machine.services[.kubelet] = .failed
                     machine.seemsReadyUntil = shell.clock.now.addingTimeInterval(90)
                 }
             }

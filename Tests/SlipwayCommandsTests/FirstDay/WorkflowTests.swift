@@ -18,7 +18,7 @@ import Testing
     private static let troubles: [Trouble] = [
         Trouble(testDescription: "a worker is off") { $0.shell.simulator.machine(worker) { $0.record.status = .stopped } },
         Trouble(testDescription: "a worker is gone") { $0.shell.simulator.with { $0.machines[worker] = nil } },
-        Trouble(testDescription: "a kubelet has failed") { $0.shell.simulator.machine(worker) { $0.services[.kubelet] = "failed" } },
+        Trouble(testDescription: "a kubelet has failed") { $0.shell.simulator.machine(worker) { $0.services[.kubelet] = .failed } },
         Trouble(testDescription: "a worker hangs") { $0.shell.simulator.machine(worker) { $0.hangs = true } },
         Trouble(testDescription: "a route is missing") { user in
             user.shell.simulator.network(try user.shell.uid) { $0.routes = [:] }

@@ -23,7 +23,7 @@ import Testing
                 guard isDone, call.hasPrefix("createMachine"), !isStopped.withLock({ $0 }) else { return nil }
                 isStopped.withLock { $0 = true }
                 simulator.machine("demo-nodes-a-1") { machine in
-                    machine.services[.kubelet] = "inactive"
+                    machine.services[.kubelet] = .inactive
                     machine.seemsReadyUntil = clock.now.addingTimeInterval(90)
                 }
                 return nil

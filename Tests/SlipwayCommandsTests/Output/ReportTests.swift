@@ -22,7 +22,7 @@ import Testing
     @Test func problemsAreReported() async throws {
         try await Shell.withCluster { shell in
             shell.simulator.machine("demo-nodes-a-1") { machine in
-                machine.services[.kubelet] = "failed"
+                machine.services[.kubelet] = .failed
                 machine.damagedFiles = ["/etc/kubernetes/pki/ca.crt", "/etc/systemd/system/kubelet.service"]
             }
             let uid = try #require(shell.simulator.with { $0.networks.keys.first })
@@ -49,7 +49,7 @@ import Testing
 
     @Test func waitTimesOutAndReportsTheProblemOnce() async throws {
         try await Shell.withCluster { shell in
-            shell.simulator.machine("demo-nodes-a-1") { $0.services[.kubelet] = "inactive" }
+            shell.simulator.machine("demo-nodes-a-1") { $0.services[.kubelet] = .inactive }
             let start = shell.clock.now
             let run = await shell.run("validate", "cluster", "demo", "--wait", "30s")
             #expect(run.code == 2)

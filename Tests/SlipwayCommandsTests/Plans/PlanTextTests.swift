@@ -304,7 +304,7 @@ import Testing
 
     @Test func repairCountsOnlyWhatItsOutlineShows() async throws {
         try await Shell.withCluster { shell in
-            shell.simulator.machine("demo-nodes-a-1") { $0.services[.kubelet] = "inactive" }
+            shell.simulator.machine("demo-nodes-a-1") { $0.services[.kubelet] = .inactive }
             let outline = await shell.run("update", "cluster", "demo").output
             expectTotalsMatchOutline(outline)
             let full = await shell.run("update", "cluster", "demo", "-v").output

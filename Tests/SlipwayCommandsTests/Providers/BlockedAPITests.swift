@@ -64,7 +64,7 @@ import Testing
     @Test(arguments: clusters) func stoppedServersAreNotCalledBlocked(_ cluster: MatrixCluster) async throws {
         try await cluster.withCopy { shell in
             for name in try await controlPlane(in: shell) {
-                shell.simulator.machine(name) { $0.services[.apiserver] = "failed" }
+                shell.simulator.machine(name) { $0.services[.apiserver] = .failed }
             }
             let run = await shell.run("validate", "cluster", "demo")
             #expect(run.code == 2 && !run.output.contains("this computer"), "\(run)")

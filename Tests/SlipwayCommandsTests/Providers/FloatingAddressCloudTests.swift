@@ -22,7 +22,7 @@ import Testing
             let holder = contents.networks.values.first?.addressHolder.flatMap { contents.machines[$0] }
             seen.withLock { seen in
                 let hasRebooted = holder.map { seen.boots[$0.record.name] ?? $0.boots != $0.boots } ?? false
-                if holder?.services[.apiserver] != "active" || hasRebooted { seen.outages.append(call) }
+                if holder?.services[.apiserver] != .active || hasRebooted { seen.outages.append(call) }
                 seen.boots = contents.machines.mapValues(\.boots)
             }
         }

@@ -42,7 +42,7 @@ import Testing
             let rehearsal = try await shell.rehearse(Self.spec)
             await shell.expectSuccess("create", "cluster", "demo", "-f", try shell.write(Self.spec, to: "demo.yaml"), "--yes")
             try shell.writeRunLog(#require(try await shell.stateStore.runs("demo").last), rehearsal.events)
-            shell.simulator.machine("demo-web-b-2") { $0.services[.kubelet] = "failed" }
+            shell.simulator.machine("demo-web-b-2") { $0.services[.kubelet] = .failed }
             let report = try await shell.report()
 
             let expression = """

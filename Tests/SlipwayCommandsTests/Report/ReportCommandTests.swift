@@ -74,7 +74,7 @@ import Testing
         try await Shell.withCluster { shell in
             shell.simulator.machine(controlPlane) { machine in
                 machine.hangs = true
-                machine.services[.apiserver] = "failed"
+                machine.services[.apiserver] = .failed
             }
             let report = try await shell.report()
             #expect(report.journals == ["journals/\(worker).log"])
@@ -136,7 +136,7 @@ import Testing
 
     @Test func prefersTheJournalsOfUnhealthyMachines() async throws {
         try await Shell.withCluster { shell in
-            shell.simulator.machine(worker) { $0.services[.kubelet] = "failed" }
+            shell.simulator.machine(worker) { $0.services[.kubelet] = .failed }
             let report = try await shell.report("--max-journals", "1")
             #expect(report.journals == ["journals/\(worker).log"])
             #expect(report.run.messages.contains("journal of \(controlPlane): over the limit of 1"))
@@ -205,7 +205,7 @@ import Testing
             let sanitized = "client-key=, client-cert-auth = true --client-cert-auth=true end"
             let leak = (values + values.map { Data($0.utf8).base64EncodedString() } + [sanitized]).joined(separator: "\n")
             try shell.writeRunLog("3000-update", [RunEvent(.stepStarted, "m", at: 0), RunEvent(.stepFailed, "m", at: 1, message: leak)])
-            shell.simulator.machine("demo-nodes-a-1") { $0.services[.kubelet] = manifestValue }
+            shell.simulator.machine("demo-nodes-a-1") { $0.services[.kubelet] = ServiceState(rawValue: manifestValue) }
             let leaking = shell.answeringJournals { machine, _ in
                 guard machine == "demo-nodes-a-1" else { throw SlipwayError(.failed, doing: "connecting", cause: leak) }
                 return HostResult(printing: leak)

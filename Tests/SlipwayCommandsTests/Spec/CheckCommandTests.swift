@@ -56,7 +56,7 @@ import Testing
 
     @Test func deadMachineIsReplacedDespiteTheCheck() async throws {
         try await Self.local.withCopy { shell in
-            shell.simulator.machine("demo-nodes-a-1") { $0.services[.kubelet] = "failed" }
+            shell.simulator.machine("demo-nodes-a-1") { $0.services[.kubelet] = .failed }
             try await shell.require("rolling-update --machine demo-nodes-a-1 --yes --drain-timeout 30s --check false")
             #expect(shell.simulator.changes.all("deleteMachine").count == 1)
         }

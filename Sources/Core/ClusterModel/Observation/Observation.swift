@@ -30,7 +30,7 @@ public struct HostFacts: Codable, Sendable, Equatable {
     /// The components installed with the binaries, for example `etcd 3.6.14`. Nil if there are none.
     public var companions: [String]?
     /// The systemd state of each service, such as `active` or `failed`. Services without a unit are omitted.
-    public var services: [NodeService: String]
+    public var services: [NodeService: ServiceState]
     public var hasEtcdData: Bool
     /// Whether the marker file exists that allows etcd to start without data.
     public var isFormingEtcd: Bool
@@ -70,7 +70,7 @@ public struct HostFacts: Codable, Sendable, Equatable {
 
     public init(
         specDigest: String?, damagedFiles: [String] = [], binaries: KubernetesVersion? = nil,
-        companions: [String]? = nil, services: [NodeService: String],
+        companions: [String]? = nil, services: [NodeService: ServiceState],
         hasEtcdData: Bool = false, isFormingEtcd: Bool = false, bootID: String = "", certificatesUntil: Int? = nil, etcd: EtcdFacts? = nil,
         recoveryDigest: String? = nil, backupAge: Seconds? = nil, unsentBackupAge: Seconds? = nil
     ) {

@@ -58,7 +58,8 @@ package final class KubeletCheck: Sendable {
         return try await RunContext.waiting {
             do {
                 let result = try await login.run(Self.script, on: machine, state: state, doing: "checking kubelet", timeout: .seconds(10))
-                return result.text.split(whereSeparator: \.isWhitespace) != ["active", "active"]
+                let states = result.text.split(whereSeparator: \.isWhitespace).map { ServiceState(rawValue: String($0)) }
+                return states != [.active, .active]
             } catch is SlipwayError {
                 try Task.checkCancellation()
                 unreachable.withLock { _ = $0.insert(machine) }

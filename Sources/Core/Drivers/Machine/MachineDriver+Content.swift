@@ -134,13 +134,13 @@ extension MachineDriver {
             try await login.run(script, on: machine, state: state, doing: "repairing its settings")
         }
         // A new configuration may name another pause image, which must be there before containerd restarts.
-        let reconfiguresRuntime: Bool = facts.services[.containerd] == "active" && changed.contains(NodePaths.containerdConfiguration)
+        let reconfiguresRuntime: Bool = facts.services[.containerd] == .active && changed.contains(NodePaths.containerdConfiguration)
         if facts.specDigest != nil && reconfiguresRuntime || !facts.damaged(.image).isEmpty {
             try await images.importPauseImage(to: machine, state: state)
         }
         if !facts.damaged(.addonImage).isEmpty { try await images.restoreAddonImages(on: machine, state: state, warn: context.warn) }
         // Nothing is running on a new machine, and querying systemd for each unit would delay its start by seconds.
-        if facts.specDigest == nil, facts.services.values.allSatisfy({ $0 == "inactive" }) {
+        if facts.specDigest == nil, facts.services.values.allSatisfy({ $0 == .inactive }) {
             effects.restart = []
             effects.reload = []
         }
@@ -162,8 +162,8 @@ extension MachineDriver {
             }
         } else {
             // The plan starts etcd after this step, and a running API server can't become healthy until then.
-            let isEtcdStopped: Bool = ["inactive", "failed"].contains(facts.services[.etcd] ?? "")
-            let hasAPIServer: Bool = ["active", "activating"].contains(facts.services[.apiserver] ?? "")
+            let isEtcdStopped = facts.services[.etcd]?.isStopped == true
+            let hasAPIServer = facts.services[.apiserver]?.isActiveOrStarting == true
             try await execute(effects, waits: !(isEtcdStopped && hasAPIServer), isRisky: change != nil, delivery, context: context)
         }
         // Until now the binaries counted as damaged, so that an interrupted repair still restarts their services.
@@ -191,7 +191,7 @@ extension MachineDriver {
         if effects.reloadsUnits { lines.append("systemctl daemon-reload") }
         for service in effects.reload { lines.append("systemctl try-reload-or-restart \(service.unit)") }
         // A unit that was killed while it stopped counts as failed. It isn't restarted, so nothing may wait for it either.
-        let failed = effects.restart.filter { delivery.facts.services[$0] == "failed" }
+        let failed = effects.restart.filter { delivery.facts.services[$0] == .failed }
         if !failed.isEmpty { lines.append("systemctl reset-failed \(failed.map(\.unit).joined(separator: " "))") }
         // Restart them together and let systemd order them: an API server doesn't stop until the clients that watch it do.
         if !effects.restart.isEmpty { lines.append("\(restart) \(effects.restart.map(\.unit).joined(separator: " "))") }

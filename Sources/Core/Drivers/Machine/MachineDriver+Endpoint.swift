@@ -26,7 +26,7 @@ extension MachineDriver {
         // An API server only uses the etcd member on its own machine.
         let serving: [NodeService] = [.etcd, .apiserver]
         guard let endpoint = endpoint(of: state), services.contains(where: { serving.contains($0) }),
-            serving.allSatisfy({ facts.services[$0] == "active" })
+            serving.allSatisfy({ facts.services[$0] == .active })
         else { return nil }
         let others = state.machines.controlPlane.filter { $0.name != machine && $0.providerID != nil }
         for other in others.map(\.name).sorted() {

@@ -44,7 +44,7 @@ extension MachineDriver {
     /// Refuses a policy that kubelet can't change under running pods, or makes way for it if kubelet is stopped.
     func prepareCheckpoints(for change: SettingsChange, _ delivery: Delivery) async throws {
         guard let policy = change.checkpointedPolicies.first else { return }
-        guard ["active", "activating"].contains(delivery.facts.services[.kubelet] ?? "") else {
+        guard delivery.facts.services[.kubelet]?.isActiveOrStarting == true else {
             try await login.run(
                 SettingsChange.checkpointRemoval, on: delivery.machine, state: delivery.state, doing: "removing kubelet's checkpoints")
             return
@@ -63,7 +63,7 @@ extension MachineDriver {
             throw await settingsFailure(of: broken, delivery)
         }
         let serving: [NodeService] = [.etcd, .apiserver]
-        if services.contains(where: serving.contains), serving.allSatisfy({ delivery.facts.services[$0] == "active" }),
+        if services.contains(where: serving.contains), serving.allSatisfy({ delivery.facts.services[$0] == .active }),
             try await !waitForReadiness(of: machine, state: state, context: context)
         {
             throw await settingsFailure(of: .apiserver, delivery)

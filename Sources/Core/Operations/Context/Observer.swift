@@ -58,7 +58,7 @@ package struct Observer: Sendable {
         let connectsDirectly = state.desired.spec.cloud.provider.traits.proxiesAPILocally
         let serving = state.machines.controlPlane.filter { machine in
             let services = seen.hosts[machine.name]?.facts?.services
-            return services?[.apiserver] == "active" && (connectsDirectly || services?[.apiAddress] == "active")
+            return services?[.apiserver] == .active && (connectsDirectly || services?[.apiAddress] == .active)
         }
         return await APIPathCheck(api: api, login: login).blockedAPI(on: serving, state: state)
     }
@@ -244,7 +244,7 @@ extension Observation {
         var copy = self
         for machine in cloud.machines where machine.role == .controlPlane {
             guard case .reached(var facts) = hosts[machine.name] else { continue }
-            facts.services[.apiAddress] = members.contains(machine.name) ? "active" : "inactive"
+            facts.services[.apiAddress] = members.contains(machine.name) ? .active : .inactive
             copy.hosts[machine.name] = .reached(facts)
         }
         return copy

@@ -118,7 +118,7 @@ struct MachinePromise: Sendable {
                 return gap("doesn't have the new settings")
             }
             // Not every machine has a unit for every service of its role.
-            let down = services.filter { facts.services[$0] ?? "active" != "active" }.map(\.rawValue).sorted()
+            let down = services.filter { facts.services[$0] ?? .active != .active }.map(\.rawValue).sorted()
             if !down.isEmpty { return gap("doesn't run \(down.joined(separator: ", "))") }
             if isRebooted, facts.needsReboot == true { return gap("still needs a reboot", .patch) }
         }

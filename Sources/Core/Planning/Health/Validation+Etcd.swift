@@ -26,8 +26,9 @@ extension Validation.View {
             if initialised, !facts.hasEtcdData {
                 // The machine can rejoin as long as the others can form a quorum.
                 problems.add(address, "the machine has no etcd data (/var/lib/etcd/member)", update)
-            } else if facts.services[.etcd] != "active" {
-                problems.add(address, "the member is \(facts.services[.etcd] ?? "not installed")", repair(.etcd, on: machine.name))
+            } else if facts.services[.etcd] != .active {
+                problems.add(
+                    address, "the member is \(facts.services[.etcd]?.rawValue ?? "not installed")", repair(.etcd, on: machine.name))
             }
         }
         // One unreachable member must not hide what the others report.

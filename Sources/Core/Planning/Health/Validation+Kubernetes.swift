@@ -30,7 +30,7 @@ extension Validation.View {
     private var apiRemedy: Advice {
         guard state.etcd.isInitialised, network().passed, let first = controlPlane.first else { return update }
         for service in [NodeService.etcd, .apiserver, .apiAddress] {
-            guard let broken = controlPlane.first(where: { observation.hosts[$0.name]?.facts?.services[service] != "active" }) else {
+            guard let broken = controlPlane.first(where: { observation.hosts[$0.name]?.facts?.services[service] != .active }) else {
                 continue
             }
             let isEndpoint = service == .apiAddress && observation.cloud.endpointMachines != nil
@@ -86,7 +86,7 @@ extension Validation.View {
 
     /// Kubelet registers only when it starts. An update restarts it if its Node is missing, and admits the node again.
     private func joinRemedy(_ entry: MachineEntry) -> Advice {
-        let isRunning = observation.hosts[entry.name]?.facts?.services[.kubelet] == "active"
+        let isRunning = observation.hosts[entry.name]?.facts?.services[.kubelet] == .active
         return isRunning && !entry.hasNeverServed ? update : repair(.kubelet, on: entry.name)
     }
 

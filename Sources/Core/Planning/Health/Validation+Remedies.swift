@@ -32,8 +32,8 @@ extension Validation.View {
         let lastResort: Advice = "\(replacement(of: entry), after: "; if it stays broken, ")"
         switch facts.services[service] {
         // An update leaves a running service alone, and only waits for one that systemd keeps starting.
-        case "active"? where !isRepairable: return "\(log); then run: \(ssh(machine, "systemctl restart \(service.rawValue)"))\(lastResort)"
-        case "activating"? where !isRepairable: return "see why it doesn't start; \(log)\(lastResort)"
+        case .active? where !isRepairable: return "\(log); then run: \(ssh(machine, "systemctl restart \(service.rawValue)"))\(lastResort)"
+        case .activating? where !isRepairable: return "see why it doesn't start; \(log)\(lastResort)"
         default: return "\(log); then \(update)"
         }
     }
@@ -79,7 +79,7 @@ extension Validation.View {
     private func replacement(of entry: MachineEntry) -> Advice? {
         if entry.role == .controlPlane {
             let members = state.machines.controlPlane
-            let others = members.count { $0.name != entry.name && observation.hosts[$0.name]?.facts?.services[.etcd] == "active" }
+            let others = members.count { $0.name != entry.name && observation.hosts[$0.name]?.facts?.services[.etcd] == .active }
             guard EtcdQuorum(voters: members.count).isMet(by: others) else { return nil }
         }
         guard let advice = state.replacementAdvice(for: entry) else { return nil }

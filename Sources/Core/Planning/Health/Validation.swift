@@ -210,13 +210,14 @@ public enum Validation {
                 }
                 let own: [NodeService] = entry.role == .controlPlane ? NodeService.controlPlane.filter { $0 != .etcd } : []
                 let wanted = own + desired.spec.network.nodeServices
-                for service in wanted where facts.services[service] != "active" {
+                for service in wanted where facts.services[service] != .active {
                     let address = Address(.service, "\(entry.name)/\(service.rawValue)")
                     if service == .apiAddress, observation.cloud.endpointMachines != nil {
                         problems.add(address, "the API endpoint does not route to it", update)
                         continue
                     }
-                    problems.add(address, "the service is \(facts.services[service] ?? "not installed")", repair(service, on: entry.name))
+                    problems.add(
+                        address, "the service is \(facts.services[service]?.rawValue ?? "not installed")", repair(service, on: entry.name))
                 }
             }
             return Condition(.services, "all required units are running", problems)

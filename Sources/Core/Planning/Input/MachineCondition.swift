@@ -44,11 +44,11 @@ public struct MachineCondition: Sendable, Equatable {
             }
         let facts = host?.facts
         login = facts != nil ? .works : host == nil ? .notTried : .failed
-        lacksKubelet = facts.map { $0.services[.kubelet] != "active" || $0.services[.containerd] ?? "active" != "active" } ?? false
-        lacksEtcd = facts.map { $0.services[.etcd] != "active" || !$0.hasEtcdData } ?? false
+        lacksKubelet = facts.map { $0.services[.kubelet] != .active || $0.services[.containerd] ?? .active != .active } ?? false
+        lacksEtcd = facts.map { $0.services[.etcd] != .active || !$0.hasEtcdData } ?? false
         role = entry?.role ?? record?.role ?? .worker
         // A worker's image may have an unused unit for etcd.
-        hasInactiveControlPlane = role == .controlPlane && [.etcd, .apiserver].contains { facts?.services[$0] ?? "active" != "active" }
+        hasInactiveControlPlane = role == .controlPlane && [.etcd, .apiserver].contains { facts?.services[$0] ?? .active != .active }
         hasLocalFault = facts?.hasFault(as: role) == true
         isSilent = record?.isSilent == true
         hasNode = node != nil
@@ -112,7 +112,7 @@ public struct MachineCondition: Sendable, Equatable {
 extension HostFacts {
     fileprivate func hasFault(as role: MachineRole) -> Bool {
         let needed = role == .controlPlane ? NodeService.node + [.etcd, .apiserver, .controllerManager, .scheduler] : NodeService.node
-        return !damagedFiles.isEmpty || needed.contains { services[$0] ?? "active" != "active" }
+        return !damagedFiles.isEmpty || needed.contains { services[$0] ?? .active != .active }
     }
 }
 

@@ -40,7 +40,7 @@ final class MachineSituation: Sendable {
 
     var isMarkedByRoll: Bool { node?.isMarkedByRoll == true }
 
-    func isActive(_ service: NodeService) -> Bool { facts?.services[service] == "active" }
+    func isActive(_ service: NodeService) -> Bool { facts?.services[service] == .active }
 }
 
 extension MachineEntry {

@@ -9,7 +9,7 @@ extension Observation {
         guard state.desired.spec.cloud.settings.usesFloatingAddressService else { return self }
         func serves(_ name: String) -> Bool {
             let services = hosts[name]?.facts?.services
-            return services?[.apiserver] == "active" && services?[.etcd] == "active"
+            return services?[.apiserver] == .active && services?[.etcd] == .active
         }
         let controlPlane = cloud.machines.filter { $0.role == .controlPlane }
         // An observation of only some machines may not have logged in to the holder.

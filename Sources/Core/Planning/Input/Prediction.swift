@@ -79,10 +79,10 @@ public struct Prediction: Sendable {
                 $0.certificatesUntil = nil
                 $0.certificatesFrom = nil
             }
-        case .machine(.startServices(let services)): set(services, to: "active", on: name)
-        case .machine(.stopServices(let services)): set(services, to: "inactive", on: name)
+        case .machine(.startServices(let services)): set(services, to: .active, on: name)
+        case .machine(.stopServices(let services)): set(services, to: .inactive, on: name)
         case .machine(.startEtcd):
-            set([.etcd], to: "active", on: name)
+            set([.etcd], to: .active, on: name)
             knowsMembers = true
         case .etcd(.formEtcd(_, let names)): startEtcd(on: names)
         case .etcd(.restoreEtcd(_, let target, let former)): restore(onto: target, stopping: former)
@@ -97,7 +97,7 @@ public struct Prediction: Sendable {
                 $0.hasEtcdData = true
                 $0.isFormingEtcd = false
             }
-            set([.etcd], to: "active", on: name)
+            set([.etcd], to: .active, on: name)
         case .etcd(.leaveEtcd): members.removeAll { $0.name == name }
         case .cluster(.admitNode(let definition)): admit(name, as: definition)
         case .cluster(.deleteNode): nodes[name] = nil
@@ -138,7 +138,7 @@ public struct Prediction: Sendable {
         knowsMembers = true
         for name in names {
             changeFacts(of: name) { $0.hasEtcdData = true }
-            set([.etcd], to: "active", on: name)
+            set([.etcd], to: .active, on: name)
         }
     }
 
@@ -146,7 +146,7 @@ public struct Prediction: Sendable {
     private mutating func restore(onto target: String, stopping former: [String]) {
         for name in former {
             changeFacts(of: name) { $0.hasEtcdData = false }
-            set([.etcd, .apiserver, .controllerManager, .scheduler], to: "inactive", on: name)
+            set([.etcd, .apiserver, .controllerManager, .scheduler], to: .inactive, on: name)
         }
         startEtcd(on: [target])
         observation.cluster.api.status = .unreachable
@@ -167,7 +167,7 @@ public struct Prediction: Sendable {
     private mutating func reachMachinesBehindBastion() {
         let running = state.machines.values.filter { $0.isNode && records[$0.name]?.status == .running }
         for entry in running where observation.hosts[entry.name]?.facts == nil {
-            set(NodeService.node + (entry.role == .controlPlane ? NodeService.controlPlane : []), to: "active", on: entry.name)
+            set(NodeService.node + (entry.role == .controlPlane ? NodeService.controlPlane : []), to: .active, on: entry.name)
         }
         if state.machines.controlPlane.allSatisfy({ records[$0.name]?.status != .stopped }) { knowsMembers = state.etcd.isInitialised }
     }
@@ -187,7 +187,7 @@ public struct Prediction: Sendable {
         state.apply(.machineServes(name: name))
     }
 
-    private mutating func set(_ services: [NodeService], to status: String, on name: String) {
+    private mutating func set(_ services: [NodeService], to status: ServiceState, on name: String) {
         changeFacts(of: name) { facts in
             for service in services { facts.services[service] = status }
         }

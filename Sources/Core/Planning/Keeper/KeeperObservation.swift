@@ -143,7 +143,7 @@ extension KeeperObservation {
         func isOutOfQuorum(_ entry: MachineEntry) -> Bool {
             guard entry.role == .controlPlane, let facts = seen.hosts[entry.name]?.facts else { return false }
             let votes: Bool = members?.contains { $0.name == entry.name && !$0.isLearner } ?? true
-            return facts.services[.etcd] != "active" || facts.etcd == nil || !votes
+            return facts.services[.etcd] != .active || facts.etcd == nil || !votes
         }
         let machines = entries.map { entry -> Machine in
             let node = nodes[entry.name]
@@ -152,7 +152,7 @@ extension KeeperObservation {
                 condition: Condition(MachineCondition(entry, record: records[entry.name], host: seen.hosts[entry.name], node: node)),
                 isNew: entry.hasNeverServed, isSpot: entry.definition.market == .spot, zone: entry.zone,
                 needsAdmission: !entry.hasNeverServed && node?.isAdmitted == false, isOutOfQuorum: isOutOfQuorum(entry),
-                lacksAPI: entry.role == .controlPlane && seen.hosts[entry.name]?.facts.map { $0.services[.apiserver] != "active" } == true,
+                lacksAPI: entry.role == .controlPlane && seen.hosts[entry.name]?.facts.map { $0.services[.apiserver] != .active } == true,
                 isExempt: node?.annotations[Self.exemptionAnnotation] == "true",
                 removalTaintTime: node.flatMap { AutoscalerMarks.taintTime(of: $0) },
                 protectionEnd: node.flatMap { AutoscalerMarks.protectionEnd(of: $0) })

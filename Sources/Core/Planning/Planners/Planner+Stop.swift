@@ -56,7 +56,7 @@ extension Planner {
 
     private static func activeAboveEtcd(on machine: String, _ observation: Observation) -> [NodeService] {
         let facts = observation.hosts[machine]?.facts
-        return [.apiAddress, .apiserver, .controllerManager, .scheduler].filter { facts?.services[$0] == "active" }
+        return [.apiAddress, .apiserver, .controllerManager, .scheduler].filter { facts?.services[$0] == .active }
     }
 
     package static func refuseDeleting(_ state: ClusterState) throws {

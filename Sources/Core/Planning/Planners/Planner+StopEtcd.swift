@@ -47,7 +47,7 @@ extension HostFacts {
     var etcdAndDependentsToStop: [NodeService] {
         [NodeService.apiserver, .controllerManager, .scheduler, .etcd].filter { service in
             guard let status = services[service] else { return false }
-            return status != "inactive"
+            return status != .inactive
         }
     }
 }

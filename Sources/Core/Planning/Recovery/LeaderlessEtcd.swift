@@ -17,7 +17,7 @@ public enum LeaderlessEtcd {
             // A stopped or unreachable machine may still complete the quorum.
             guard let facts = seen.hosts[name]?.facts, facts.etcd?.leader == nil else { return nil }
             guard facts.hasEtcdData else { continue }
-            guard facts.services[.etcd] == "active" else { return nil }
+            guard facts.services[.etcd] == .active else { return nil }
             members.append(name)
         }
         guard let first = members.first else { return nil }

@@ -67,9 +67,11 @@ public enum ObservationScript {
                 .failed, doing: "reading the machine's status", cause: "its output cannot be parsed",
                 log: output.split(separator: "\n").prefix(5).map(String.init))
         }
-        var services: [NodeService: String] = [:]
+        var services: [NodeService: ServiceState] = [:]
         for (unit, state) in printed.services {
-            if let service = NodeService.allCases.first(where: { $0.unit == unit }) { services[service] = word(state) ?? "unknown" }
+            if let service = NodeService.allCases.first(where: { $0.unit == unit }) {
+                services[service] = ServiceState(rawValue: word(state) ?? "unknown")
+            }
         }
         var facts = HostFacts(
             specDigest: word(printed.specDigest), damagedFiles: Set(printed.damagedFiles).sorted(),

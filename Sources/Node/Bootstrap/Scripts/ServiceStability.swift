@@ -46,9 +46,11 @@ public struct ServiceStability: Sendable {
         let units = Self.units(in: output)
         var verdict = Verdict.stable
         for service in services {
-            guard let unit = units.first(where: { $0["Id"] == service.unit[...] }), unit["ActiveState"] != "inactive" else { continue }
+            guard let unit = units.first(where: { $0["Id"] == service.unit[...] }) else { continue }
+            let state = unit["ActiveState"].map { ServiceState(rawValue: String($0)) }
+            guard state != .inactive else { continue }
             let restarts = unit["NRestarts"].flatMap { Int($0) } ?? 0
-            let isSteady = unit["ActiveState"] == "active" && last[service]?.restarts == restarts
+            let isSteady = state == .active && last[service]?.restarts == restarts
             let samples = isSteady ? (last[service]?.samples ?? 0) + 1 : 0
             last[service] = (restarts, samples)
             guard verdict == .stable, samples < Self.stableSamples else { continue }

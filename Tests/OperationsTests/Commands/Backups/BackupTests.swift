@@ -293,7 +293,7 @@ import Testing
             // Once stopped through the cloud, the node serves nothing, and the restore starts it.
             harness.simulator.machine(silent) { machine in
                 (machine.hangs, machine.record.status) = (false, .stopped)
-                for service in machine.services.keys { machine.services[service] = "inactive" }
+                for service in machine.services.keys { machine.services[service] = .inactive }
             }
             _ = try await restore(harness)
             #expect(try await harness.validate() == [:])

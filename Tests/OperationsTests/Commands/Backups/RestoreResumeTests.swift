@@ -162,7 +162,7 @@ import Testing
             for (name, lag) in zip(Self.controlPlane, [5, 0, 9]) {
                 harness.simulator.machine(name) { machine in
                     machine.etcdLag = lag
-                    machine.services[.etcd] = "inactive"
+                    machine.services[.etcd] = .inactive
                 }
             }
             let results = try await restore(harness)

@@ -55,7 +55,7 @@ import Testing
     @Test func lostBastionIsReplacedBeforeOtherChangesArePlanned() async throws {
         try await withCluster { harness in
             try await harness.simulator.deleteMachine(try await harness.state().identity, name: Self.bastion)
-            harness.simulator.machine(Harness.worker) { $0.services[.kubelet] = "inactive" }
+            harness.simulator.machine(Harness.worker) { $0.services[.kubelet] = .inactive }
             let shown = PlanLog()
             _ = try await UpdateCluster(harness.context)("demo", yes: false) { shown.add($0) }
             #expect(shown.plans.count == 1, "the second plan can't be known yet")
@@ -74,7 +74,7 @@ import Testing
     @Test func reconcileReplacesBastionAndRepairsWorker() async throws {
         try await withCluster { harness in
             try await harness.simulator.deleteMachine(try await harness.state().identity, name: Self.bastion)
-            harness.simulator.machine(Harness.worker) { $0.services[.kubelet] = "inactive" }
+            harness.simulator.machine(Harness.worker) { $0.services[.kubelet] = .inactive }
             _ = try await ReconcileCluster(harness.context)("demo", yes: true) { _ in }
             #expect(try await harness.validate() == [:])
         }
@@ -130,7 +130,7 @@ import Testing
             _ = try? await RollCluster(harness.context)("demo", options: options, yes: true) { _ in }
             harness.simulator.fail(nil)
             #expect(try await harness.state().machines.keys.filter { $0.contains("bastion") }.count == 2)
-            harness.simulator.machine(Harness.worker) { $0.services[.kubelet] = "inactive" }
+            harness.simulator.machine(Harness.worker) { $0.services[.kubelet] = .inactive }
             let plan = try await harness.update().plan
             #expect(plan.steps.last?.id == Step.id(Address(.machine, Self.bastion), .deleteMachine))
             #expect(try await harness.validate() == [:])

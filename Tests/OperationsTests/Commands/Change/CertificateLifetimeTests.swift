@@ -44,7 +44,7 @@ import Testing
                     let left = try CertificateDates.notAfter(pem: inUse).timeIntervalSince(now) / 86_400
                     // Only a running API can sign a new certificate.
                     let isServed = harness.simulator.with { contents in
-                        contents.machines[name]?.services[.kubelet] == "active"
+                        contents.machines[name]?.services[.kubelet] == .active
                             && contents.machines.values.allSatisfy { $0.servesUntil.map { $0 > now } ?? true }
                     }
                     if isServed, left > 0, left < 60 {

@@ -12,7 +12,7 @@ import Testing
         try await Self.made.copy { harness in
             let unit = "/etc/systemd/system/kube-apiserver.service"
             harness.simulator.machine(Harness.controlPlaneNode) { machine in
-                machine.services[.etcd] = "inactive"
+                machine.services[.etcd] = .inactive
                 machine.files[unit] = SimulatedFile("by hand")
                 machine.damagedFiles = [unit]
             }

@@ -115,7 +115,7 @@ import Testing
         try await Harness.withCluster { harness in
             harness.simulator.machine(Harness.controlPlaneNode) { machine in
                 machine.hasEtcdData = false
-                machine.services[.etcd] = "failed"
+                machine.services[.etcd] = .failed
             }
             harness.simulator.changes.clear()
             let error = try await expectError(.refused) { _ = try await harness.update() }

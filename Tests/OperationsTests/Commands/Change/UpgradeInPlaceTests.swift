@@ -99,7 +99,7 @@ import Testing
             try await harness.simulator.stopMachine(cluster, name: machine)
             _ = try await harness.simulator.startMachine(cluster, name: machine)
             let services = try #require(harness.simulator.with { $0.machines[machine]?.services })
-            #expect([NodeService.kubelet, .proxy, .apiserver].allSatisfy { services[$0] != "active" })
+            #expect([NodeService.kubelet, .proxy, .apiserver].allSatisfy { services[$0] != .active })
             try await upgrade(harness)
             try await expectUpgraded(harness)
         }
@@ -167,7 +167,7 @@ import Testing
 
     @Test func failedWorkerIsUpgradedBeforeAddOns() async throws {
         try await Self.hosts.copy { harness in
-            harness.simulator.machine(Self.otherWorker) { $0.services[.kubelet] = "failed" }
+            harness.simulator.machine(Self.otherWorker) { $0.services[.kubelet] = .failed }
             let addon = try #require(try await roll(harness).steps.first { $0.action.name == .applyAddon })
             #expect(addon.after.contains("node/\(Self.otherWorker)#validate-node"))
             try await expectUpgraded(harness)

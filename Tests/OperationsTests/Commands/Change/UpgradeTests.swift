@@ -238,7 +238,7 @@ import Testing
             let sick = "demo-nodes-b-2"
             harness.simulator.machine(sick) { machine in
                 machine.hangs = !hasSSH
-                if !isReady { machine.services[.kubelet] = "failed" }
+                if !isReady { machine.services[.kubelet] = .failed }
             }
             harness.simulator.network(try await harness.uid) { network in
                 for index in network.nodes.indices { network.nodes[index].unschedulable = network.nodes[index].name == Harness.worker }
@@ -255,7 +255,7 @@ import Testing
         try await Self.one.copy { harness in
             harness.simulator.machine(Harness.worker) { machine in
                 machine.hangs = !hasSSH
-                machine.services[.kubelet] = "failed"
+                machine.services[.kubelet] = .failed
             }
             var wanted = Self.next
             wanted.spec.pools[0].count = 1
@@ -268,7 +268,7 @@ import Testing
 
     @Test func deadWorkerWithReplacementDoesNotWaitForAddOns() async throws {
         try await Self.one.copy { harness in
-            harness.simulator.machine(Harness.worker) { $0.services[.kubelet] = "failed" }
+            harness.simulator.machine(Harness.worker) { $0.services[.kubelet] = .failed }
             await roll(harness, failingAt: "api delete node \(Harness.worker)")
             let steps = try await RollCluster(harness.context)("demo", yes: true) { _ in }.plan.steps
             #expect(steps.contains { $0.action.name == .applyAddon })

@@ -100,7 +100,7 @@ import Testing
                 #expect(try await AdminAccess(harness.context).login("demo", machine: name).last?.endpoint.address == now)
                 #expect(try await harness.state().machines[name]?.accessAddress == before, "nothing was done, and nothing is written")
                 // The next run that has work to do records and uses the new address.
-                harness.simulator.machine(name) { $0.services[.kubelet] = "inactive" }
+                harness.simulator.machine(name) { $0.services[.kubelet] = .inactive }
                 #expect(!(try await harness.update().plan.isEmpty))
                 #expect(try await harness.state().machines[name]?.accessAddress == now)
                 #expect(try await harness.validate() == [:])

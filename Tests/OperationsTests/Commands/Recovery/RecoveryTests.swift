@@ -145,7 +145,7 @@ import Testing
             harness.simulator.with { contents in
                 contents.machines[Harness.worker] = nil
                 for name in contents.machines.keys where name.contains("control-plane") {
-                    contents.machines[name]?.services[.apiserver] = "inactive"
+                    contents.machines[name]?.services[.apiserver] = .inactive
                 }
             }
             try await recover(harness, yes: appliesAtOnce)

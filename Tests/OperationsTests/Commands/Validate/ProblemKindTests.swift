@@ -9,7 +9,7 @@ import Testing
 @Suite struct ProblemKindTests {
     @Test func groupingDoesNotDependOnTheWording() async throws {
         try await Harness.withCluster { harness in
-            harness.simulator.machine(Harness.controlPlaneNode) { $0.services[.scheduler] = "inactive" }
+            harness.simulator.machine(Harness.controlPlaneNode) { $0.services[.scheduler] = .inactive }
             let inspection = try await ValidateCluster(harness.context).inspect("demo")
             func roots(_ kind: ValidationReport.Problem.Kind?) -> [String] {
                 var problem = ValidationReport.Problem(Address(.cluster, "demo"), "kube-scheduler in other words", "wait")

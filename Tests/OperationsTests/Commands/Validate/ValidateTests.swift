@@ -24,7 +24,7 @@ import Testing
             wanted: ["services": "demo-nodes-a-1/kubelet: the service is inactive", "nodes": "not ready"]
         ) {
             harness, _ in
-            harness.simulator.machine(Harness.worker) { $0.services[.kubelet] = "inactive" }
+            harness.simulator.machine(Harness.worker) { $0.services[.kubelet] = .inactive }
         },
         Damage(
             testDescription: "etcd down",
@@ -33,7 +33,7 @@ import Testing
                 "system-pods": "cannot be read",
             ]
         ) { harness, _ in
-            harness.simulator.machine(Harness.controlPlaneNode) { $0.services[.etcd] = "failed" }
+            harness.simulator.machine(Harness.controlPlaneNode) { $0.services[.etcd] = .failed }
         },
         Damage(
             testDescription: "etcd's data gone",
@@ -44,14 +44,14 @@ import Testing
         ) { harness, _ in
             harness.simulator.machine(Harness.controlPlaneNode) { machine in
                 machine.hasEtcdData = false
-                machine.services[.etcd] = "failed"
+                machine.services[.etcd] = .failed
             }
         },
         Damage(
             testDescription: "a node missing",
             wanted: ["nodes": "node/demo-nodes-a-1: its Node was deleted from Kubernetes", "services": "kubelet"]
         ) { harness, uid in
-            harness.simulator.machine(Harness.worker) { $0.services[.kubelet] = "inactive" }
+            harness.simulator.machine(Harness.worker) { $0.services[.kubelet] = .inactive }
             harness.simulator.network(uid) { network in network.nodes.removeAll { $0.name == Harness.worker } }
         },
         Damage(testDescription: "a foreign node", wanted: ["nodes": "node/stranger: no machine of this cluster has its providerID (none)"])
@@ -189,7 +189,7 @@ import Testing
 
     @Test func everyProblemHasARemedy() async throws {
         try await Harness.withCluster { harness in
-            harness.simulator.machine(Harness.worker) { $0.services[.kubelet] = "failed" }
+            harness.simulator.machine(Harness.worker) { $0.services[.kubelet] = .failed }
             let report = try await ValidateCluster(harness.context)("demo")
             for problem in report.conditions.flatMap(\.problems) {
                 #expect(problem.remedy.contains("slipway") || problem.remedy.contains("kubectl"), "\(problem)")
@@ -249,11 +249,11 @@ import Testing
 
     @Test func waitingEndsWhenClusterIsHealthy() async throws {
         try await Harness.withCluster { harness in
-            harness.simulator.machine(Harness.worker) { $0.services[.kubelet] = "inactive" }
+            harness.simulator.machine(Harness.worker) { $0.services[.kubelet] = .inactive }
             let told = CallLog()
             let report = try await ValidateCluster(harness.context).waiting("demo", timeout: .seconds(600)) { report in
                 told.add(report.conditions.filter { !$0.passed }.map(\.name.rawValue).joined(separator: " "))
-                harness.simulator.machine(Harness.worker) { $0.services[.kubelet] = "active" }
+                harness.simulator.machine(Harness.worker) { $0.services[.kubelet] = .active }
             }
             #expect(report.isHealthy && told.all == ["services nodes"])
         }
@@ -261,7 +261,7 @@ import Testing
 
     @Test func waitingPausesLongerInALargeCluster() async throws {
         try await Harness.withCluster { harness in
-            harness.simulator.machine(Harness.worker) { $0.services[.kubelet] = "inactive" }
+            harness.simulator.machine(Harness.worker) { $0.services[.kubelet] = .inactive }
             let finished = (1...4000).map {
                 PodObservation(
                     namespace: "jobs", name: "job-\($0)", uid: "\($0)", node: nil, phase: "Succeeded", isReady: false, podIP: nil,
@@ -270,7 +270,7 @@ import Testing
             harness.simulator.network(try await harness.uid) { $0.pods += finished }
             let start = harness.context.run.now()
             _ = try await ValidateCluster(harness.context).waiting("demo", timeout: .seconds(600)) { _ in
-                harness.simulator.machine(Harness.worker) { $0.services[.kubelet] = "active" }
+                harness.simulator.machine(Harness.worker) { $0.services[.kubelet] = .active }
             }
             #expect(harness.context.run.now().timeIntervalSince(start) >= 4)
         }
@@ -278,7 +278,7 @@ import Testing
 
     @Test func waitingEndsWithAnInterrupt() async throws {
         try await Harness.withCluster { harness in
-            harness.simulator.machine(Harness.worker) { $0.services[.kubelet] = "inactive" }
+            harness.simulator.machine(Harness.worker) { $0.services[.kubelet] = .inactive }
             try await expectError(.tryAgain) {
                 _ = try await ValidateCluster(harness.context).waiting("demo", timeout: .seconds(600)) { _ in harness.interrupt.request() }
             }

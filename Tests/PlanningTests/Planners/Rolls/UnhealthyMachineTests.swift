@@ -84,7 +84,7 @@ import Testing
         var model = try converged(controlPlane: 3)
         let unhealthy = Self.controlPlane[1]
         model.change(unhealthy) { facts in
-            facts.services[.etcd] = "failed"
+            facts.services[.etcd] = .failed
             facts.etcd = nil
         }
         let plan = try Planner.roll(model.input, .machine(unhealthy))

@@ -94,7 +94,7 @@ extension Observation {
         let services = state.desired.spec.network.nodeServices
         let nodes = cluster.nodes.filter { node in
             guard node.isServing, let machine = state.machines[node.name], let facts = hosts[node.name]?.facts else { return false }
-            return cloud.routes["\(machine.podCIDR)"] == node.name && services.allSatisfy { facts.services[$0] == "active" }
+            return cloud.routes["\(machine.podCIDR)"] == node.name && services.allSatisfy { facts.services[$0] == .active }
         }
         return Set(nodes.map(\.name))
     }

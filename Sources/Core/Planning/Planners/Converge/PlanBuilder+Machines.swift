@@ -25,7 +25,7 @@ extension PlanBuilder {
 
     /// Returns the services' statuses, collapsed to one word if they are all the same.
     private func statuses(_ services: [NodeService], _ facts: HostFacts) -> String {
-        let each = services.map { facts.services[$0] ?? "absent" }
+        let each = services.map { facts.services[$0]?.rawValue ?? "absent" }
         return Set(each).count == 1 ? each[0] : each.joined(separator: ", ")
     }
 

@@ -129,7 +129,7 @@ struct RestoreSteps {
     /// Stops kubelets and proxies, which would ignore the restored data as stale. They are started again with all other inactive services.
     private func stopWatching() {
         for (machine, host) in fleet.input.observation.hosts.sorted(by: { $0.key < $1.key }) {
-            let running = [NodeService.proxy, .kubelet].filter { host.facts?.services[$0] == "active" }
+            let running = [NodeService.proxy, .kubelet].filter { host.facts?.services[$0] == .active }
             guard !running.isEmpty else { continue }
             builder.add(
                 Address(.service, "\(machine)/node"), .machine(.stopServices(services: running)),

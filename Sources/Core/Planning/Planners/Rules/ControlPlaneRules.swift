@@ -32,7 +32,7 @@ enum ControlPlaneRules {
             if facts(name)?.hasEtcdData != false {
                 // An unreachable machine may still have its data.
                 withData.append(name)
-            } else if !isMembershipKnown, facts(name)?.services[.etcd] == "inactive" {
+            } else if !isMembershipKnown, facts(name)?.services[.etcd] == .inactive {
                 // If etcd can't be asked, a machine without data whose etcd never started may be waiting to join.
                 waitingToJoin.append(name)
             } else {
@@ -42,7 +42,7 @@ enum ControlPlaneRules {
 
         // Waiting machines can't vote. They only make it uncertain that those gone were members, while a stopped or unreachable member
         // may yet settle that.
-        let isUncertain = !withData.allSatisfy { facts($0)?.services[.etcd] == "active" }
+        let isUncertain = !withData.allSatisfy { facts($0)?.services[.etcd] == .active }
         let survivors = withData.count + (isUncertain ? waitingToJoin.count : 0)
         let gone = lost.count + withoutData.count
         guard !EtcdQuorum(voters: survivors + gone).isMet(by: survivors) else { return }
@@ -101,7 +101,7 @@ enum ControlPlaneRules {
                 return true
             }
             guard let facts = input.observation.hosts[entry.name]?.facts else { return false }
-            return facts.hasEtcdData && facts.services[.etcd] != "active"
+            return facts.hasEtcdData && facts.services[.etcd] != .active
         }
         return stopped.map(\.name).sorted()
     }

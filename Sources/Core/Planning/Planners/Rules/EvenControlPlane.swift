@@ -50,7 +50,7 @@ public enum EvenControlPlane {
         return steps.contains { step in
             guard restarts.contains(step.action.name) else { return false }
             guard input.state.machines[step.machineName]?.role == .controlPlane else { return false }
-            return input.observation.hosts[step.machineName]?.facts?.services[.etcd] == "active"
+            return input.observation.hosts[step.machineName]?.facts?.services[.etcd] == .active
         }
     }
 }

@@ -24,7 +24,7 @@ import Testing
             let results = try await RestoreCluster(harness.context)("demo", backup: copy.id, yes: true) { _ in }
             let removals = results.flatMap(\.plan.steps).filter { $0.action.name == .removeAddon }.map(\.id)
             #expect(removals == [])
-            harness.simulator.machine(Harness.controlPlaneNode) { $0.services[.apiserver] = "failed" }
+            harness.simulator.machine(Harness.controlPlaneNode) { $0.services[.apiserver] = .failed }
             #expect(try await harness.validate()["addons"] == ["cluster/demo: the add-ons cannot be read while the API is not ready"])
         }
     }

@@ -19,7 +19,7 @@ import Testing
             harness.simulator.network(try await harness.uid) {
                 $0.deploy(Simulator.Workload("web"), on: [Harness.worker, "demo-nodes-a-2"], minAvailable: 1)
             }
-            harness.simulator.machine(Harness.worker) { $0.services[.kubelet] = "failed" }
+            harness.simulator.machine(Harness.worker) { $0.services[.kubelet] = .failed }
             #expect(try await !harness.validate().isEmpty)
             #expect(try await remedies(harness) == [])
         }
@@ -30,7 +30,7 @@ import Testing
             harness.simulator.network(try await harness.uid) {
                 $0.deploy(Simulator.Workload("web"), on: [Harness.worker, "demo-nodes-a-2"], minAvailable: 2)
             }
-            harness.simulator.machine(Harness.worker) { $0.services[.kubelet] = "failed" }
+            harness.simulator.machine(Harness.worker) { $0.services[.kubelet] = .failed }
             var spec = Fixtures.cluster(workers: 2)
             spec.spec.pools[0].instanceType = "local.medium"
             let plan = try await RollCluster(harness.context)("demo", spec: spec, yes: false) { _ in }.plan

@@ -160,7 +160,7 @@ import Testing
         try await withCluster { harness in
             harness.events.watch { [interrupt = harness.interrupt, simulator = harness.simulator] event in
                 guard event.action == .validateNode, let machine = event.address?.name else { return }
-                if event.kind == .stepStarted { simulator.machine(machine) { $0.services[.proxy] = "failed" } }
+                if event.kind == .stepStarted { simulator.machine(machine) { $0.services[.proxy] = .failed } }
                 if event.kind == .stepProgress { interrupt.request() }
             }
             try await expectError(.tryAgain) { try await roll(harness) }
@@ -359,7 +359,7 @@ import Testing
             let plan = try await harness.update(RollTests.spec(2), yes: false).plan
             let going = try #require(plan.steps.first { $0.action.name == .deleteMachine }?.address.name)
             harness.simulator.machine(going) { $0.hangs = true }
-            if isAPIAway { harness.simulator.machine(Harness.controlPlaneNode) { $0.services[.apiserver] = "failed" } }
+            if isAPIAway { harness.simulator.machine(Harness.controlPlaneNode) { $0.services[.apiserver] = .failed } }
             harness.simulator.changes.clear()
             // Without the API, the first stage repairs that, and doesn't wait for the worker.
             _ = try await harness.update(RollTests.spec(2))

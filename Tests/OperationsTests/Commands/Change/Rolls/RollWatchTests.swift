@@ -45,14 +45,14 @@ import Testing
             var cluster = Self.cluster("local.medium")
             cluster.spec.pools[0].update.maxSurge = .count(0)
             cluster.spec.pools[0].update.maxUnavailable = .count(1)
-            harness.simulator.machine("demo-nodes-a-2") { $0.services[.kubelet] = "failed" }
+            harness.simulator.machine("demo-nodes-a-2") { $0.services[.kubelet] = .failed }
             harness.simulator.network(uid) { network in
                 for index in network.nodes.indices where network.nodes[index].name == "demo-nodes-a-3" {
                     network.nodes[index].unschedulable = true
                 }
             }
             _ = try await RollCluster(harness.context)("demo", spec: cluster, yes: true) { _ in
-                harness.simulator.machine("demo-nodes-a-2") { $0.services[.kubelet] = "active" }
+                harness.simulator.machine("demo-nodes-a-2") { $0.services[.kubelet] = .active }
             }
             let workers = try await harness.state().machines.values.filter { $0.role == .worker }
             #expect(workers.map(\.instanceType) == Array(repeating: "local.medium", count: 5))

@@ -39,7 +39,7 @@ import Testing
             guard isDone, call.hasPrefix(trigger), !isStopped.withLock({ $0 }) else { return nil }
             isStopped.withLock { $0 = true }
             simulator.machine(node) { machine in
-                machine.services[.kubelet] = "inactive"
+                machine.services[.kubelet] = .inactive
                 machine.seemsReadyUntil = clock.now.addingTimeInterval(90)
             }
             return nil
@@ -89,9 +89,9 @@ import Testing
             let start = harness.clock.now
             try await harness.update()
             let seconds = harness.clock.now.timeIntervalSince(start)
-            let kubelet: String? = harness.simulator.with { $0.machines[Self.first]?.services[.kubelet] }
+            let kubelet: ServiceState? = harness.simulator.with { $0.machines[Self.first]?.services[.kubelet] }
             #expect(seconds < 30)
-            #expect(kubelet == "active")
+            #expect(kubelet == .active)
             if !isNoticed { #expect(Self.readyPods(harness.simulator) == before) }
         }
     }
@@ -175,7 +175,7 @@ import Testing
     @Test func machineWithoutContainerdIsStoppedBeforeItsNodeIsDeleted() async throws {
         try await Self.cluster.copy { harness in
             harness.simulator.machine(Self.first) { machine in
-                machine.services[.containerd] = "inactive"
+                machine.services[.containerd] = .inactive
                 machine.seemsReadyUntil = harness.clock.now.addingTimeInterval(90)
             }
             try await resize(harness, isInPlace: false)
@@ -200,7 +200,7 @@ import Testing
                     return nil
                 }
                 simulator.machine(Self.first) { machine in
-                    machine.services[.kubelet] = "failed"
+                    machine.services[.kubelet] = .failed
                     machine.seemsReadyUntil = clock.now.addingTimeInterval(900)
                 }
                 simulator.network(uid) { network in

@@ -126,7 +126,7 @@ import Testing
 
     @Test func machineWithoutKubeletIsNotMovedFrom() async throws {
         try await withDatabase { harness in
-            harness.simulator.machine(Self.old) { $0.services[.kubelet] = "failed" }
+            harness.simulator.machine(Self.old) { $0.services[.kubelet] = .failed }
             let error = try await expectError(.refused) { try await move(harness) }
             #expect(error.hint?.contains("login and kubelet work") == true, "\(error)")
         }
