@@ -38,6 +38,12 @@ import Testing
         #expect(try Self.lines(matching: #"[=!]= "(active|inactive|activating)""#).map { "\($0.file): \($0.text)" } == [])
     }
 
+    /// A swap can use `swap`. A function's result may still be taken apart.
+    @Test func eachStatementHasOneBinding() throws {
+        let found = try Self.lines(matching: #"(^ *|[{:] | in |(let|var) )\([][A-Za-z0-9_.$?" ]+,[^()]+\)(: \(.*\))? = \("#)
+        #expect(found.map { "\($0.file): \($0.text)" } == [])
+    }
+
     @Test func filesAreReadOnlyWithALimit() throws {
         let unlimited = #"contentsOfFile|(Data|String)\(contentsOf:|contents\(atPath|readToEnd|readDataToEndOfFile|upTo: (Int)?\.max"#
         #expect(try Self.lines(matching: unlimited).map(\.text) == [])
