@@ -79,9 +79,7 @@ struct PlanAnnotator: Sendable {
 
     /// Announces the webhooks that `WebhookGate` sets aside.
     private func addingWebhookNotice(to plan: Plan) async -> Plan {
-        guard plan.startsNodes, state.etcd.isInitialised,
-            WebhookExemption.isSupported(by: state.heldVersion ?? state.desired.spec.kubernetesVersion)
-        else { return plan }
+        guard plan.startsNodes, state.etcd.isInitialised, state.canSetWebhooksAside else { return plan }
         var plan = plan
         // Without the API, no webhook is known. The run reports each one that it sets aside.
         guard seen.cluster.api.status == .ready, let blockers = try? await blockingWebhooks(in: state.refreshed(by: seen.cloud)) else {
@@ -98,7 +96,7 @@ struct PlanAnnotator: Sendable {
     private func blockingWebhooks(in state: ClusterState) async throws -> [ServedWebhooks.Entry] {
         let cluster = try await open.clusterAccess(state)
         let served = try await cluster.served(among: cluster.admissionWebhooks())
-        return served.blockers(among: served.entries).isEmpty ? [] : served.blockers(among: try await cluster.down(among: served.entries))
+        return served.blockers(among: try await cluster.downIfAnyCanBlock(served))
     }
 }
 

@@ -7,7 +7,9 @@ extension ClusterState {
     }
 
     /// Returns the command that prints the end of a unit's log.
-    public func log(of unit: NodeService, on machine: String) -> Advice { ssh(machine, "journalctl -u \(unit.rawValue) -n 50") }
+    public func log(of unit: NodeService, on machine: String) -> Advice { log(ofUnit: unit.rawValue, on: machine) }
+
+    func log(ofUnit unit: String, on machine: String) -> Advice { ssh(machine, "journalctl -u \(unit) -n 50") }
 
     /// Returns what to do if Services don't work on a machine.
     public func serviceAdvice(on machine: String) -> Advice {

@@ -27,7 +27,7 @@ extension Validation.View {
     func repair(_ service: NodeService, on machine: String) -> Advice {
         guard let entry = state.machines[machine] else { return update }
         guard let facts = observation.hosts[machine]?.facts else { return revive(entry) }
-        let log: Advice = "check the log: \(ssh(machine, "journalctl -u \(service.rawValue) -n 50"))"
+        let log: Advice = "check the log: \(state.log(of: service, on: machine))"
         let isRepairable = entry.hasNeverServed || !facts.damagedFiles.isEmpty || CertificateRenewal.reason(for: facts, now: now) != nil
         let lastResort: Advice = "\(replacement(of: entry), after: "; if it stays broken, ")"
         switch facts.services[service] {

@@ -40,6 +40,12 @@ extension ClusterAccess {
         return entries.filter { !reached.contains($0.service) }
     }
 
+    /// Like `down(among:)`, but asks none unless one could block nodes, because asking a webhook that is down takes seconds.
+    package func downIfAnyCanBlock(_ served: ServedWebhooks) async throws -> [ServedWebhooks.Entry] {
+        guard !served.blockers(among: served.entries).isEmpty else { return [] }
+        return try await down(among: served.entries)
+    }
+
     /// Changes the configurations of these webhooks.
     /// - Parameter change: Returns the patch for a configuration, given the names of its webhooks among them.
     package func patchConfigurations(
@@ -50,4 +56,8 @@ extension ClusterAccess {
             try await patch(path: path, change(Set(own.map(\.name)), configuration))
         }
     }
+}
+
+extension ClusterState {
+    package var canSetWebhooksAside: Bool { WebhookExemption.isSupported(by: heldVersion ?? desired.spec.kubernetesVersion) }
 }

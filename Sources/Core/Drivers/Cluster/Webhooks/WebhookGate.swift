@@ -17,20 +17,27 @@ package final class WebhookGate: Sendable {
     package init() {}
 
     func open(for scope: Scope, in cluster: any ClusterAccess, state: ClusterState, context: StepContext) async throws {
-        guard WebhookExemption.isSupported(by: state.heldVersion ?? state.desired.spec.kubernetesVersion) else { return }
+        guard state.canSetWebhooksAside else { return }
         try await queue.run {
             guard !self.opened.withLock({ $0.contains(scope) }) else { return }
             let served = try await cluster.served(among: cluster.admissionWebhooks())
-            // Asking a webhook that is down takes seconds.
-            if scope == .everything || !served.blockers(among: served.entries).isEmpty {
-                let down = try await cluster.down(among: served.entries)
-                let webhooks = (scope == .nodes ? served.blockers(among: down) : down).map(\.webhook)
+            let down: [ServedWebhooks.Entry]
+            let webhooks: [AdmissionWebhook]
+            switch scope {
+            case .nodes:
+                down = try await cluster.downIfAnyCanBlock(served)
+                webhooks = served.blockers(among: down).map(\.webhook)
+            case .everything:
+                down = try await cluster.down(among: served.entries)
+                webhooks = down.map(\.webhook)
+            }
+            if !webhooks.isEmpty {
                 for webhook in webhooks where !webhook.isSetAside {
                     context.progress("setting the webhook \(webhook.name) aside until its pods run")
                 }
                 try await cluster.patchConfigurations(of: webhooks, WebhookExemption(for: down).patch(adding:to:))
                 // The API servers learn of the change through a watch.
-                if !webhooks.isEmpty { try await context.run.pause(.seconds(1)) }
+                try await context.run.pause(.seconds(1))
             }
             self.opened.withLock { _ = $0.insert(scope) }
         }

@@ -42,7 +42,7 @@ extension ProbeRules {
 
     private func remedy(for failure: PodStarts.Failure) -> Advice {
         func log(of unit: NodeService) -> Advice {
-            "read \(unit.rawValue)'s log: \(ssh(failure.node, "journalctl -u \(unit.rawValue) -n 50"))"
+            "read \(unit.rawValue)'s log: \(state.log(of: unit, on: failure.node))"
         }
         if failure.stage == .pull { return "check the node's resolver, proxy and firewall, and \(log(of: .containerd))" }
         if failure.stage == .container {

@@ -85,7 +85,7 @@ public struct ProbeRules: Sendable {
         "restart it: \(ssh(machine, "systemctl restart \(service.rawValue)"))"
     }
 
-    func readLog(of unit: String, on machine: String) -> Advice { "read its log: \(ssh(machine, "journalctl -u \(unit) -n 50"))" }
+    func readLog(of unit: String, on machine: String) -> Advice { "read its log: \(state.log(ofUnit: unit, on: machine))" }
 
     func restartLoop(of unit: String, on machine: String, count: Int) -> Problem {
         Problem(Address(.service, "\(machine)/\(unit)"), "it keeps restarting (\(count) times)", readLog(of: unit, on: machine))
