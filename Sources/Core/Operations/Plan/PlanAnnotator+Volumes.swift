@@ -74,9 +74,13 @@ extension PlanAnnotator {
                 } catch let error as SlipwayError {
                     return "the room for the volumes on \(machine.title) is checked only before they are copied: \(error.cause)"
                 }
-                if let refusal = found.refusal(of: volume, on: machine.title, reserved: reserved[found.fileSystem] ?? 0) { throw refusal }
+                if let refusal = found.refusal(of: volume, on: machine.title, reserved: reserved[found.fileSystem] ?? 0) {
+                    throw refusal
+                }
                 reserved[found.fileSystem, default: 0] += max(0, volume.bytes - found.reusable)
-                if machine.host != nil, let memory = found.memory { try checkMemory(memory, of: machine, for: move) }
+                if machine.host != nil, let memory = found.memory {
+                    try checkMemory(memory, of: machine, for: move)
+                }
             }
         }
         return nil
@@ -84,7 +88,9 @@ extension PlanAnnotator {
 
     private func inspect(_ machine: DesiredMachine, for volume: VolumeMove.Volume, from source: String) async throws -> Report {
         let script = VolumeCopyScripts(volume: volume.name, path: volume.path, in: state).inspectDestination
-        if seen.hosts[machine.name]?.facts != nil { return try await report(of: script, on: machine.name) }
+        if seen.hosts[machine.name]?.facts != nil {
+            return try await report(of: script, on: machine.name)
+        }
         guard let host = machine.host, let hosts = open.cloud.services.existingHosts else {
             // A new local machine is empty, and shares this computer's disk with the old one.
             return try await report(of: VolumeCopyScripts(volume: volume.name, path: "/var/lib", in: state).inspectDestination, on: source)

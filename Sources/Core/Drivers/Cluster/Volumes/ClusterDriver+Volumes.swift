@@ -13,7 +13,9 @@ extension ClusterDriver {
             guard !attached.isEmpty, try await cluster.node(node)?.isReady == true else { return nil }
             return "waiting for volumes to detach"
         }
-        if !areDetached { context.warn("volumes are still attached to \(node): continuing") }
+        if !areDetached {
+            context.warn("volumes are still attached to \(node): continuing")
+        }
     }
 
     /// Throws if the node has local volumes. One may have been created since planning.

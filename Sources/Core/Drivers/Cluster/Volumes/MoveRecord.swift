@@ -64,7 +64,10 @@ package struct MoveRecord {
         guard !contents.volumes.isEmpty else { return }
         let (volumes, live) = try await readVolumes()
         let owner = owner(given: live)
-        for volume in volumes where live[volume.name].map({ $0["metadata"]?["deletionTimestamp"] != nil }) ?? true {
+        for volume in volumes {
+            let object = live[volume.name]
+            let isDeleted = object == nil || object?["metadata"]?["deletionTimestamp"] != nil
+            guard isDeleted else { continue }
             try await cluster.replace(volume, on: owner)
         }
         await login.mark(volumes, asOutdated: false, on: owner, context: context)
@@ -81,7 +84,9 @@ package struct MoveRecord {
     private func readVolumes() async throws -> (recorded: [HostVolume], live: [String: JSONValue]) {
         let volumes = contents.volumes.compactMap(HostVolume.init)
         var live: [String: JSONValue] = [:]
-        for volume in volumes { live[volume.name] = try await cluster.get(volume.original) }
+        for volume in volumes {
+            live[volume.name] = try await cluster.get(volume.original)
+        }
         return (volumes, live)
     }
 

@@ -21,12 +21,16 @@ struct VolumeCopy: Sendable {
     /// Copies all data while the pod runs.
     func begin() async throws {
         let inspection = try await login.run(scripts.inspectDestination, on: move.to, state: state, doing: doing, timeout: .seconds(600))
-        if let refusal = VolumeCopyScripts.Report(inspection.text).refusal(of: volume, on: move.to) { throw refusal }
+        if let refusal = VolumeCopyScripts.Report(inspection.text).refusal(of: volume, on: move.to) {
+            throw refusal
+        }
         try await login.run(scripts.prepareDestination, on: move.to, state: state, doing: doing, timeout: .seconds(600))
         context.progress("\(doing): \(TerminalText.size(volume.bytes))")
         var start = context.run.now()
         var isComplete = try await run(.whole, allowsPartial: true)
-        for number in 1...Self.catchUpLimit where !isComplete || context.run.now().timeIntervalSince(start) > Self.shortPass {
+        for number in 1...Self.catchUpLimit {
+            let wasShort = context.run.now().timeIntervalSince(start) <= Self.shortPass
+            guard !isComplete || !wasShort else { return }
             context.progress("\(doing): catching up with its changes")
             start = context.run.now()
             // A file that keeps failing would fail the last pass too, after the pod has stopped.
@@ -37,7 +41,9 @@ struct VolumeCopy: Sendable {
     /// Copies what has changed since, and compares both folders. Call this once the pod has stopped.
     func finish() async throws {
         context.progress("\(doing): the last changes")
-        for pass in [VolumeCopyScripts.Pass.contents, .tree, .verify] { try await run(pass, allowsPartial: false) }
+        for pass in [VolumeCopyScripts.Pass.contents, .tree, .verify] {
+            try await run(pass, allowsPartial: false)
+        }
     }
 
     /// Returns false if some files couldn't be copied.
@@ -51,12 +57,16 @@ struct VolumeCopy: Sendable {
                 timeout: Self.passTimeout
             ) { text in
                 guard pass == .whole else { return }
-                for notice in text.split(separator: "\n").compactMap(VolumeCopyScripts.Notice.init) { show(notice, in: lines) }
+                for notice in text.split(separator: "\n").compactMap(VolumeCopyScripts.Notice.init) {
+                    show(notice, in: lines)
+                }
             }
         }
         let failures = results.filter { $0.exitStatus != 0 }
         guard let first = failures.first else { return true }
-        if allowsPartial, failures.allSatisfy({ $0.exitStatus == VolumeCopyScripts.partialStatus }) { return false }
+        if allowsPartial, failures.allSatisfy({ $0.exitStatus == VolumeCopyScripts.partialStatus }) {
+            return false
+        }
         let log = failures.flatMap { $0.errorText.split(whereSeparator: \.isNewline) }
             .filter { VolumeCopyScripts.Notice($0) == nil }.map { TerminalText.clean($0) }
         throw SlipwayError(
@@ -70,7 +80,9 @@ struct VolumeCopy: Sendable {
         switch notice {
         case .read(let bytes):
             let tenths = min(bytes / max(volume.bytes / 10, 1), 9)
-            if tenths > 0 { lines.report("\(doing): \(tenths * 10) % of \(TerminalText.size(volume.bytes))") }
+            if tenths > 0 {
+                lines.report("\(doing): \(tenths * 10) % of \(TerminalText.size(volume.bytes))")
+            }
         case .relayed:
             context.warn(
                 "\(move.from) can't reach TCP port \(VolumeCopyScripts.port) of \(move.to), "

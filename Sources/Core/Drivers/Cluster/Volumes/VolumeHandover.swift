@@ -100,10 +100,16 @@ package struct VolumeHandover {
                 try await cluster.replace(volume, on: machine.name)
             }
             let candidates = try await candidates(in: record)
-            if candidates.contains(where: \.isReady) { try await beforeReplacing() }
-            for candidate in candidates where candidate.isReady { try await adopt(candidate, noting: &record, context: context) }
+            if candidates.contains(where: \.isReady) {
+                try await beforeReplacing()
+            }
+            for candidate in candidates where candidate.isReady {
+                try await adopt(candidate, noting: &record, context: context)
+            }
             let waiting = candidates.filter { !$0.isReady }.map(\.waiting)
-            for volume in waiting { context.warn(state.warning(about: volume, on: machine.definition).text) }
+            for volume in waiting {
+                context.warn(state.warning(about: volume, on: machine.definition).text)
+            }
             if waiting.isEmpty {
                 try await cluster.delete(record.object)
             } else if record.data.removeValue(forKey: "replacing") != nil {
@@ -143,13 +149,17 @@ package struct VolumeHandover {
     /// owner may have put the data back.
     private func records() async throws -> [Record] {
         // A key in the spec is the one that the login checked.
-        if let line = machine.host.flatMap({ state.desired.spec.listedHosts[$0.address] }), !machine.hasKey(of: line) { return [] }
+        if let line = machine.host.flatMap({ state.desired.spec.listedHosts[$0.address] }), !machine.hasKey(of: line) {
+            return []
+        }
         let earlier = (state.formerHosts ?? []).filter { $0.machine.host?.address == machine.host?.address }
         var found: [Record] = []
         for key in ([hostKey] + earlier.compactMap(\.machine.hostIdentity)).uniqued() {
             // Another server may have taken the address of a host that is still a member.
             guard key == hostKey || !state.machines.values.contains(where: { $0.hostIdentity == key }) else { continue }
-            if let record = try await record(of: key) { found.append(record) }
+            if let record = try await record(of: key) {
+                found.append(record)
+            }
         }
         // A copied volume needs a record too while it is replaced.
         if !found.contains(where: isOwn), try await volumes(at: HostVolume.copiedListPath).contains(where: isCopiedHere) {

@@ -42,17 +42,22 @@ struct VolumeMover: Sendable {
                 VolumeCopyScripts.installRsync.prefixed(with: wait.state.proxy?.exports ?? ""), on: machine, state: wait.state,
                 doing: "installing rsync", timeout: .seconds(900))
         }
-        for copy in copies { try await copy.begin() }
+        for copy in copies {
+            try await copy.begin()
+        }
 
         var record = try await MoveRecord(of: wait.node, in: cluster)
-        record.contents.running.formUnion(try await pods(of: move).filter(\.isServing).flatMap { $0.claimTitles.intersection(move.claims) })
+        let serving = try await pods(of: move).filter(\.isServing)
+        record.contents.running.formUnion(serving.flatMap { $0.claimTitles.intersection(move.claims) })
         try await record.save()
         try await checkDestination(of: move)
         var pulling = wait
         pulling.destination = move.to
         try await driver.evict(from: pulling, options) { $0.uses(anyOf: move.claims) }
         try await checkStopped(move)
-        for copy in copies { try await copy.finish() }
+        for copy in copies {
+            try await copy.finish()
+        }
         try await checkDestination(of: move)
         try await handOver(move, noting: &record)
     }
@@ -63,11 +68,15 @@ struct VolumeMover: Sendable {
         record.contents.volumes = volumes.map(\.original)
         record.contents.destination = move.to
         try await record.save()
-        for volume in volumes { try await cluster.remove(volume) }
+        for volume in volumes {
+            try await cluster.remove(volume)
+        }
         // No pod can start without the objects, so this check is final.
         try await checkStopped(move)
         await driver.machines.mark(volumes, asOutdated: true, on: move.from, context: context)
-        for volume in volumes { try await cluster.replace(volume, on: move.to) }
+        for volume in volumes {
+            try await cluster.replace(volume, on: move.to)
+        }
         try await record.finishHandover(login: driver.machines, context: context)
     }
 
@@ -76,7 +85,9 @@ struct VolumeMover: Sendable {
         for volume in move.volumes {
             let reference: JSONValue = ["apiVersion": "v1", "kind": "PersistentVolume", "metadata": ["name": .string(volume.name)]]
             guard let object = try await cluster.get(reference).flatMap(HostVolume.init), object.node == move.from else { continue }
-            if object.folder.path == volume.path { found.append(object) }
+            if object.folder.path == volume.path {
+                found.append(object)
+            }
         }
         return found
     }
@@ -108,7 +119,9 @@ struct VolumeMover: Sendable {
     /// because deleting the machine may delete the old copy.
     private func awaitApplications() async throws {
         var record = try await MoveRecord(of: wait.node, in: cluster)
-        for claim in record.contents.awaited.sorted() where driver.consents.skipsPodWait != true { try await awaitPod(using: claim) }
+        for claim in record.contents.awaited.sorted() where driver.consents.skipsPodWait != true {
+            try await awaitPod(using: claim)
+        }
         record.contents.awaited = []
         try await record.save()
     }
@@ -122,7 +135,8 @@ struct VolumeMover: Sendable {
         let isReady = try await context.pollUntilDone(every: .milliseconds(500), for: ClusterDriver.readyTimeout) {
             let pods = try await pods()
             let isUnused = pods.isEmpty && context.run.now().timeIntervalSince(start) > Self.podGrace
-            return isUnused || pods.contains(where: \.isReady) ? nil : "waiting for a ready pod on the volume of claim \(claim)"
+            guard !isUnused, !pods.contains(where: \.isReady) else { return nil }
+            return "waiting for a ready pod on the volume of claim \(claim)"
         }
         guard !isReady, let pod = try await pods().first else { return }
         let describe: ShellCommand = "\(wait.state.kubectl) describe pod --namespace \(pod.namespace) \(pod.name)"
@@ -141,7 +155,9 @@ extension ClusterDriver {
         guard state.desired.spec.cloud.provider.traits.movesVolumes else { return }
         var record = try await MoveRecord(of: node, in: cluster)
         try await record.finishHandover(login: machines, context: context)
-        if isRemoved { record.contents = MoveRecord.Contents() }
+        if isRemoved {
+            record.contents = MoveRecord.Contents()
+        }
         try await record.save()
     }
 }

@@ -26,8 +26,11 @@ public struct VolumeMovePlanner {
         guard plan.steps.contains(where: \.movesVolumes) else { return moves }
         var planner = VolumeMovePlanner(plan, seen: seen, state: state, after: moves)
         var earlier = Set((stages.first?.steps ?? []).map(\.id))
-        for stage in stages.isEmpty ? [plan] : Array(stages.dropFirst()) {
-            for drain in stage.steps where drain.movesVolumes { moves += try planner.moves(of: drain, after: earlier) }
+        let unplanned = stages.isEmpty ? [plan] : Array(stages.dropFirst())
+        for stage in unplanned {
+            for drain in stage.steps where drain.movesVolumes {
+                moves += try planner.moves(of: drain, after: earlier)
+            }
             earlier.formUnion(stage.steps.map(\.id))
         }
         return moves
@@ -71,7 +74,8 @@ public struct VolumeMovePlanner {
             func isRelated(_ group: Group) -> Bool { users.contains { $0.uses(anyOf: group.claims) } }
             let related = groups.filter(isRelated)
             groups.removeAll(where: isRelated)
-            groups.append(Group(volumes: related.flatMap(\.volumes) + [volume], pods: (related.flatMap(\.pods) + users).uniqued(by: \.uid)))
+            let allUsers = (related.flatMap(\.pods) + users).uniqued(by: \.uid)
+            groups.append(Group(volumes: related.flatMap(\.volumes) + [volume], pods: allUsers))
         }
         // A later pod may need several of a namespace's unused volumes.
         return groups + unused.sorted { $0.key < $1.key }.map { Group(volumes: $0.value, pods: []) }
@@ -81,7 +85,9 @@ public struct VolumeMovePlanner {
         var found = Set<String>()
         var open = step.after
         while let id = open.popLast() {
-            if found.insert(id).inserted { open += steps[id]?.after ?? [] }
+            if found.insert(id).inserted {
+                open += steps[id]?.after ?? []
+            }
         }
         return found
     }
@@ -90,25 +96,31 @@ public struct VolumeMovePlanner {
     private func candidates(for source: String, finished: Set<String>) -> [NodeObservation] {
         let available = nodes.filter { node in
             let admission = Step.id(Address(.node, node.model.name), .admitNode)
-            return machines[node.model.name] != nil && (!node.isNew && node.model.isServing || finished.contains(admission))
+            let isServing = !node.isNew && node.model.isServing
+            return machines[node.model.name] != nil && (isServing || finished.contains(admission))
         }
         let successor = successor(of: source)
         let pool = machines[source]?.pool
         let counts = Dictionary(volumes.filter(\.isOfMachine).flatMap(\.nodes).map { ($0, 1) }, uniquingKeysWith: +)
-        func rank(_ name: String) -> (Int, Int, String) {
-            (name == successor ? 0 : machines[name]?.pool == pool ? 1 : 2, counts[name] ?? 0, name)
+        func rank(_ name: String) -> (distance: Int, volumes: Int, name: String) {
+            let distance = if name == successor { 0 } else if machines[name]?.pool == pool { 1 } else { 2 }
+            return (distance, counts[name] ?? 0, name)
         }
         return available.map(\.model).sorted { rank($0.name) < rank($1.name) }
     }
 
     /// A host that an interrupted run has added replaces no machine by name, so the pool's newest are paired with those that leave.
     private func successor(of source: String) -> String? {
-        if let successor = plan.turns?.first(where: { $0.machine == source })?.successor { return successor }
+        if let successor = plan.turns?.first(where: { $0.machine == source })?.successor {
+            return successor
+        }
         let deleted = plan.targets(of: .deleteMachine)
         let pool = machines.values.filter { $0.pool == machines[source]?.pool }.sorted { $0.ordinal < $1.ordinal }.map(\.name)
         let leaving = pool.filter(deleted.contains)
-        let newest = Array(pool.reversed().prefix { !deleted.contains($0) }.prefix(leaving.count).reversed())
-        return leaving.firstIndex(of: source).flatMap { newest.dropFirst($0).first } ?? newest.last
+        let newerThanAllLeaving = pool.reversed().prefix { !deleted.contains($0) }
+        let newest = Array(newerThanAllLeaving.prefix(leaving.count).reversed())
+        guard let position = leaving.firstIndex(of: source), position < newest.count else { return newest.last }
+        return newest[position]
     }
 
     private func destination(of group: Group, from source: String, among candidates: [NodeObservation]) throws -> String {
@@ -117,12 +129,14 @@ public struct VolumeMovePlanner {
             return SlipwayError(
                 .refused, at: Address(.node, source), doing: "planning the move of claim \(claims)", cause: cause, hint: hint)
         }
-        if let pod = group.pods.first(where: { !$0.isMovable && $0.controller != nil || $0.isMirror || $0.toleratesCordon }) {
+        if let pod = group.pods.first(where: \.returnsToCordonedNode) {
             throw refusal(
                 "the pod \(pod.title) tolerates a cordon, so it could write to the old copy",
                 hint: "stop its application for the move, or take away that toleration")
         }
-        if let node = candidates.first(where: { obstacle(to: group, from: source, on: $0) == nil }) { return node.name }
+        if let node = candidates.first(where: { obstacle(to: group, from: source, on: $0) == nil }) {
+            return node.name
+        }
         guard let first = candidates.first(where: { [.worker, machines[source]?.role].contains(machines[$0.name]?.role) }) else {
             throw refusal(
                 "no other machine stays in service while \(source) is drained",
@@ -134,8 +148,11 @@ public struct VolumeMovePlanner {
     }
 
     private func obstacle(to group: Group, from source: String, on node: NodeObservation) -> String? {
-        let isClosed = machines[node.name]?.pool != machines[source]?.pool && !PodPlacement().allows(labels: [:], taints: node.taints)
-        if group.pods.isEmpty, isClosed { return "\(node.name) has a taint that a later pod may not tolerate" }
+        let isOfOtherPool = machines[node.name]?.pool != machines[source]?.pool
+        let isClosed = isOfOtherPool && !PodPlacement().allows(labels: [:], taints: node.taints)
+        if group.pods.isEmpty, isClosed {
+            return "\(node.name) has a taint that a later pod may not tolerate"
+        }
         for pod in group.pods {
             guard pod.placement.allows(labels: node.labels, taints: node.taints) else {
                 return "the node selector, affinity or tolerations of the pod \(pod.title) don't allow \(node.name)"
@@ -156,6 +173,13 @@ public struct VolumeMovePlanner {
     }
 }
 
+extension PodObservation {
+    fileprivate var returnsToCordonedNode: Bool {
+        let isTiedToNode = !isMovable && controller != nil
+        return isTiedToNode || isMirror || toleratesCordon
+    }
+}
+
 extension Step {
     fileprivate var movesVolumes: Bool {
         guard case .cluster(.drainNode(let options)) = action else { return false }
@@ -170,7 +194,9 @@ extension [BoundVolume] {
         let destinations = Dictionary(moves.flatMap { move in move.volumes.map { ($0.name, move.to) } }, uniquingKeysWith: { $1 })
         return map { volume in
             var volume = volume
-            if let destination = volume.folder.flatMap({ destinations[$0.volume] }) { volume.nodes = [destination] }
+            if let destination = volume.folder.flatMap({ destinations[$0.volume] }) {
+                volume.nodes = [destination]
+            }
             return volume
         }
     }
