@@ -1,8 +1,7 @@
 // swift-tools-version: 6.2
 import PackageDescription
 
-// A target imports only targets that are listed after it, and only executables import SlipwayCommands.
-// ClusterModel, Planning, Bootstrap and PKI import no networking library.
+// docs/dev/architecture.md describes the modules. ClusterModel, Planning, Bootstrap and PKI import no networking library.
 
 let languageSettings: [SwiftSetting] = [
     .swiftLanguageMode(.v6),
@@ -79,7 +78,7 @@ let package = Package(
         .plugin(name: "CommitStamp", capability: .buildTool()),
         // Slipway's commands on the simulated cloud, for tests that need a separate process.
         .executableTarget(
-            name: "slipway-simulated", dependencies: ["SimulatedProgram", "SlipwayCommands"], path: "Tests/Support/slipway-simulated",
+            name: "slipway-simulated", dependencies: ["SimulatedProgram"], path: "Tests/Support/slipway-simulated",
             swiftSettings: swiftSettings),
         target(
             "SimulatedProgram", in: .testSupport,
@@ -95,7 +94,7 @@ let package = Package(
         // Separate from Operations, so that a change to the simulator doesn't rebuild it.
         target(
             "Rehearsal", in: .core,
-            ["Operations", "Engine", "Drivers", "Planning", "SimulatedCloud", "PKI", "StateStore", "Bootstrap", "ClusterModel"]),
+            ["Operations", "Engine", "Planning", "SimulatedCloud", "PKI", "StateStore", "ClusterModel"]),
         target(
             "Operations", in: .core,
             [
@@ -128,14 +127,14 @@ let package = Package(
         .systemLibrary(name: "CZstd", path: "Sources/IO/CZstd", providers: [.apt(["libzstd-dev"])]),
         target("AWSCloud", in: .providers, ["AWSAPI", "AWSRequests", "ClusterModel"]),
         target("HetznerCloud", in: .providers, ["ProxiedHTTP", "ClusterModel", "Templates", http, nioCore, nioPosix, nioHTTP1, crypto]),
-        target("LocalCloud", in: .providers, ["HostFiles", "ClusterModel", "Templates", subprocess, systemPackage, mustache, crypto]),
-        target("HostsCloud", in: .providers, ["Bootstrap", "ClusterModel", "HostFiles", "Templates", subprocess, systemPackage, crypto]),
+        target("LocalCloud", in: .providers, ["HostFiles", "ClusterModel", "Templates", subprocess, systemPackage, crypto]),
+        target("HostsCloud", in: .providers, ["Bootstrap", "ClusterModel", "HostFiles", "Templates", subprocess, crypto]),
         target("KopsImport", in: .core, ["SpecFormat", "Addons", "ClusterModel"]),
         // Separate from ClusterModel, so that a new rule or message doesn't rebuild every target.
         target("SpecFormat", in: .core, ["Addons", "TerminalLayout", "ClusterModel", yams]),
         target("Addons", in: .node, ["ClusterModel", yams]),
-        // Files, locks and archives on this host.
         target("TerminalLayout", in: .io, ["ClusterModel"]),
+        // Files, locks and archives on this host.
         target("HostFiles", in: .io, ["ClusterModel", "CZlib"]),
         target("ClusterModel", in: .core, []),
         .target(
