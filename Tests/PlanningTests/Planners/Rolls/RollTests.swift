@@ -23,6 +23,22 @@ import Testing
         return try #require(ids.firstIndex(of: first), "\(first)") < #require(ids.firstIndex(of: second), "\(second)")
     }
 
+    /// The example in the documentation of `WorkerRollStage`.
+    @Test func poolOfFiveAlternatesBetweenZones() throws {
+        var model = ModelCluster(Fixtures.cluster(workers: 2, zones: ["local-a"]))
+        try model.converge()
+        for (zone, count) in [("local-b", 4), ("local-c", 5)] {
+            model.desired.spec.pools[0].zones.append(zone)
+            model.desired.spec.pools[0].count = count
+            try model.converge()
+        }
+        model.desired.spec.pools[0].instanceType = "local.medium"
+        model.desired.spec.pools[0].update = UpdateSpec(maxSurge: .count(2))
+        let plan = try Planner.roll(model.input, .differing)
+        #expect(plan.newMachines.map(\.replaces) == ["a-1", "b-3", "c-5", "a-2", "b-4"].map { "demo-nodes-\($0)" })
+        #expect(plan.tokens.contains(TokenGrant(.surge(pool: "nodes"), count: 2)))
+    }
+
     @Test func updateOnlyWarnsThatARollIsNeeded() throws {
         let model = try Self.outdated(2)
         let plan = try model.plan()
