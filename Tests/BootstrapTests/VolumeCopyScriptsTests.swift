@@ -14,6 +14,7 @@ import Testing
         let address = IPv4Address(rawValue: 127 << 24 | UInt32.random(in: 0x10000...0xfffffe))
         var isReachable = true
 
+        var lists: String { "/run/slipway-volumes/\(URL(filePath: top).lastPathComponent)" }
         var old: String { "\(top)/it's %old% $(here)" }
         var new: String { "\(top)/it's %new% $(here)" }
         var source: VolumeCopyScripts { VolumeCopyScripts(volume: URL(filePath: top).lastPathComponent, path: old, in: state) }
@@ -60,7 +61,7 @@ import Testing
             let machines = Machines(isReachable: isReachable)
             defer {
                 try? FileManager.default.removeItem(atPath: machines.top)
-                try? FileManager.default.removeItem(atPath: "/run/slipway-volumes/\(URL(filePath: machines.top).lastPathComponent)")
+                try? FileManager.default.removeItem(atPath: machines.lists)
             }
             try await body(machines)
         }
@@ -70,11 +71,13 @@ import Testing
         try await Machines.with(isReachable: isReachable) { machines in
             let setup = """
                 echo a >a; ln a b; ln -s /etc/passwd link; truncate -s 100M sparse; mkfifo fifo; mknod device c 1 3; mkdir -m 1770 folder
+                mkdir lost+found; echo b >lost+found/12
                 echo c >"$(printf 'new\\nline')"; chown 999:998 a .; chmod 4750 a
                 python3 -c 'import os; os.setxattr("a", "user.key", b"value")'
                 """
             try await machines.run(setup, in: machines.old)
             try await machines.copy(.whole, .contents, .tree, .verify)
+            try await machines.run(machines.destination.mark(isOutdated: false).text, in: machines.top)
             try await machines.expectEqual()
             #expect(try await machines.run("stat -c %b sparse", in: machines.new) == "0\n")
         }
@@ -93,6 +96,36 @@ import Testing
                 try await machines.copy(.contents)
             }
             try await machines.copy(.tree, .verify)
+            try await machines.expectEqual()
+        }
+    }
+
+    @Test func lostAndFoundOfTheDestinationStays() async throws {
+        try await Machines.with { machines in
+            try await machines.run("echo a >a", in: machines.old)
+            try await machines.run("mkdir lost+found; echo b >lost+found/12", in: machines.new)
+            try await machines.copy(.whole, .contents, .tree, .verify)
+            #expect(try await machines.run("cat a lost+found/12", in: machines.new) == "a\nb\n")
+        }
+    }
+
+    /// Their input stays open and silent, as it does when a cable is cut. They end with the shell that started them, at the latest.
+    @Test func scriptsOfALostConnectionAreReplaced() async throws {
+        try await Machines.with { machines in
+            try await machines.run("echo a >a", in: machines.old)
+            try await machines.run(machines.destination.prepareDestination.text, in: machines.top)
+            let script = """
+                cd "$1"; mkfifo silent started pipe
+                sh -c "$2" <silent >/dev/null 2>&1 &
+                sh -c "$3" <silent >started 2>/dev/null &
+                exec 6>silent 7<started
+                read -r identity <&7
+                while [ ! -d "$4" ] || flock --nonblock "$4" true; do sleep 0.01; done
+                sh -c "$2" <pipe | sh -c "$3" >pipe
+                """
+            let receiver = machines.destination.receive(from: "old", at: machines.address).text
+            let result = try await Shell.run(script, arguments: [machines.top, machines.sender(.whole), receiver, machines.lists])
+            #expect(result.status == 0 && !result.errors.contains("@relayed"), "\(result.errors)")
             try await machines.expectEqual()
         }
     }

@@ -3,7 +3,12 @@
 # The sender gets a key for one pass, with which it can connect to the port. If it can't, the data comes on standard input.
 set -eu
 umask 077
-work=$(mktemp -d -p /run)
+work=/run/slipway-volumes/receiver@$ADDRESS
+# The receiver of a run that has lost its connection may still have the port and the folder. All of its processes have this descriptor.
+find /proc/[0-9]*/fd/5 -maxdepth 0 -lname "$work/running" 2>/dev/null | cut -d / -f 3 | xargs -r kill -KILL 2>/dev/null || :
+mkdir -p "$work"
+exec 5>"$work/running"
+flock --wait 60 5
 listener=
 stop_listening() {
     [ -z "$listener" ] || { pkill -P "$listener"; kill "$listener"; } 2>/dev/null || :

@@ -11,17 +11,23 @@ set -eu
 cd "$FOLDER"
 umask 077
 mkdir -p "$LISTS"
-# The sender of a run that has lost its connection may still be at work.
+# The sender of a run that has lost its connection may still be at work. All of its processes have the lock's descriptor.
+find /proc/[0-9]*/fd/5 -maxdepth 0 -lname "$LISTS" 2>/dev/null | cut -d / -f 3 | xargs -r kill -KILL 2>/dev/null || :
 exec 3<&0 4>&1 5<"$LISTS"
 flock --wait 60 5 || { echo "an earlier copy of $FOLDER is still running" >&2 && exit 1; }
 [ "$PASS" != whole ] || rm -f "$LISTS"/*
+
+# On SIGTERM, socat would wait for its peer to close the connection.
+answers() {
+    timeout --foreground --signal=KILL 5 socat -t 5 - "$1,retry=50,interval=0.05" </dev/null 2>/dev/null | grep -q '^@RSYNCD'
+}
 
 # Chooses TLS if the receiver answers there, and otherwise standard input and output.
 connect() {
     read -r identity
     echo "$identity" | base64 -d >"$LISTS/identity"
     peer="OPENSSL:$ADDRESS:$PORT,cert=$LISTS/identity,cafile=$LISTS/identity,commonname=volume"
-    if [ ! -e "$LISTS/relayed" ] && timeout 5 socat -t 5 - "$peer,retry=50,interval=0.05" </dev/null 2>/dev/null | grep -q '^@RSYNCD'; then
+    if [ ! -e "$LISTS/relayed" ] && answers "$peer"; then
         echo direct
     else
         [ -e "$LISTS/relayed" ] || echo @relayed >&2
@@ -37,8 +43,8 @@ list_files() {
 }
 
 copy() {
-    rsync --archive --hard-links --acls --xattrs --numeric-ids --modify-window=-1 --force --exclude="/$MARK" --exclude=/lost+found \
-        --rsh="sh -c 'exec socat -t 0 -b 262144 - $peer'" "$@" ./ peer::volume/ </dev/null &
+    rsync --archive --hard-links --acls --xattrs --numeric-ids --modify-window=-1 --force --exclude="/$MARK" \
+        --filter='protect /lost+found/***' --rsh="sh -c 'exec socat -t 0 -b 262144 - $peer'" "$@" ./ peer::volume/ </dev/null &
     copier=$!
     while sleep 1 && read -r _ bytes <"/proc/$copier/io"; do echo "@read $bytes" >&6; done 6>&2 2>/dev/null >/dev/null 3<&- 4>&- 5<&- &
     watcher=$!

@@ -72,6 +72,12 @@ public struct HostVolume: Sendable, Equatable {
         return folder
     }
 
+    /// The status of a claim that is bound to the volume. Kubernetes copies the capacity only when it changes the phase itself.
+    public var claimStatus: JSONValue {
+        let shared = (object["spec"]?.members ?? [:]).filter { ["capacity", "accessModes"].contains($0.key) }
+        return JSONValue.object(shared).merging(["phase": "Bound"])
+    }
+
     public var acceptsEmpty: Bool { annotations[Self.consentAnnotation] == "true" }
 
     /// The mode with which to create the volume's folder, or nil if it is a file or a device. The provisioner lets any pod's user write.

@@ -43,9 +43,14 @@ struct LossChecks {
 
     /// Returns whether adding `--move-volumes` would save all of them.
     private func canMove(_ volumes: [BoundVolume]) -> Bool {
-        guard state.desired.spec.cloud.provider.traits.movesVolumes, consents.movesVolumes != true else { return false }
+        guard areFolders(volumes), consents.movesVolumes != true else { return false }
         let working = seen.machines(where: \.isWorking)
         return volumes.allSatisfy { working.contains($0.movableFolder?.node ?? "") }
+    }
+
+    /// Returns whether all of them are of a kind that can be moved.
+    private func areFolders(_ volumes: [BoundVolume]) -> Bool {
+        state.desired.spec.cloud.provider.traits.movesVolumes && volumes.allSatisfy { $0.movableFolder != nil }
     }
 
     private func hint(onLosing volumes: [BoundVolume], canMove: Bool) -> Advice {
@@ -63,8 +68,10 @@ struct LossChecks {
         let options: Advice =
             if canMove {
                 "move the data to another machine, with a short downtime: \(command(with: [.moveVolumes])); or \(loss)"
+            } else if consents.movesVolumes == true, areFolders(volumes) {
+                "a move needs the machine's login and kubelet, so repair it first: \(slipway: "validate cluster \(state.name)"); or \(loss)"
             } else if consents.movesVolumes == true {
-                "\(Self.limitsOfMoves); \(loss)"
+                "only a folder on a host or local machine can be moved; \(loss)"
             } else {
                 loss
             }
@@ -74,8 +81,6 @@ struct LossChecks {
         let onlyNewHost = newHosts.count == 1 ? newHosts[0] : nil
         return "\(options); to start the pod again afterwards, \(state.adviceToCopy(folders, to: onlyNewHost))"
     }
-
-    private static let limitsOfMoves = "only a folder on a host or local machine whose login and kubelet work can be moved"
 
     var pods: Verdict? {
         guard plan.mayEndPods else { return nil }

@@ -91,6 +91,14 @@ public struct VolumeCopyScripts: Sendable {
     /// A link can be written atomically, and follows nothing that a pod has put in its place.
     private static let markCommand = #"ln -sfT -- "$OWNER" "$FOLDER/$MARK" && sync "$FOLDER""#
 
+    private static let unmarkCommand = """
+        [ -L "$FOLDER/$MARK" ] || exit 0
+        time=$(stat -L -c %.9Y "$FOLDER")
+        rm "$FOLDER/$MARK"
+        touch -m -d "@$time" "$FOLDER"
+        sync "$FOLDER"
+        """
+
     public var measure: HostScript {
         let script = """
             if [ -d "$FOLDER" ]; then echo "bytes $(du -s -B 1 "$FOLDER/" 2>/dev/null | head -n 1 | cut -f 1)"; fi
@@ -131,7 +139,7 @@ public struct VolumeCopyScripts: Sendable {
     }
 
     public func mark(isOutdated: Bool) -> HostScript {
-        let script = isOutdated ? Self.markCommand : #"rm -f "$FOLDER/$MARK" && sync "$FOLDER""#
+        let script = isOutdated ? Self.markCommand : Self.unmarkCommand
         return HostScript(.markVolume(path: path, isOutdated: isOutdated), variables + script)
     }
 

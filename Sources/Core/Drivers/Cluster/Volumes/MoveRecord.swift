@@ -4,13 +4,15 @@ import Foundation
 
 /// The progress of the moves from one node, in a ConfigMap that no node can write.
 ///
-/// A volume's object alone says which copy is the real one. The record only covers the moment in which that object is replaced, and
-/// remembers which applications have yet to come back.
+/// A volume's object says which copy is the real one. The record takes its place while that object is replaced, and remembers which
+/// applications have yet to come back.
 package struct MoveRecord {
     struct Contents: Codable, Equatable {
         /// The objects that are being replaced, as they were, and the node that they go to.
         var volumes: [JSONValue] = []
         var destination = ""
+        /// Whether the destination's copies are the real ones. It is set once all objects are deleted and no pod has the old copies.
+        var isCommitted = false
         /// The claims that had a ready pod when their move began.
         var running: Set<String> = []
         /// The ones among them that have moved, and whose pods haven't been ready since.
@@ -46,53 +48,43 @@ package struct MoveRecord {
         stored = contents
     }
 
+    /// The node that the volumes of the current handover belong to.
+    private var owner: String { contents.isCommitted ? contents.destination : node }
+
     /// Returns the volumes whose objects an interrupted handover has deleted, on the node where `finishHandover` will put them.
     package func missingVolumes() async throws -> [BoundVolume] {
-        let (volumes, live) = try await readVolumes()
-        return volumes.filter { live[$0.name] == nil }.compactMap { volume in
-            guard let claim = volume.folder.claim?.split(separator: "/").map(String.init), claim.count == 2 else { return nil }
-            var bound = BoundVolume(namespace: claim[0], claim: claim[1], nodes: [owner(given: live)], isOfMachine: true)
+        var missing: [BoundVolume] = []
+        for volume in contents.volumes.compactMap(HostVolume.init) {
+            guard try await cluster.get(volume.original) == nil else { continue }
+            guard let claim = volume.folder.claim?.split(separator: "/").map(String.init), claim.count == 2 else { continue }
+            var bound = BoundVolume(namespace: claim[0], claim: claim[1], nodes: [owner], isOfMachine: true)
             bound.followsHost = true
             bound.folder = volume.folder
-            bound.folder?.node = owner(given: live)
-            return bound
+            bound.folder?.node = owner
+            missing.append(bound)
         }
+        return missing
     }
 
-    /// Creates the objects that a handover has deleted, and takes the mark off the real copies. Does nothing between handovers.
+    /// Creates the objects that a handover has deleted: on the destination if it was committed, and otherwise where they were.
     mutating func finishHandover(login: MachineLogin, context: StepContext) async throws {
-        guard !contents.volumes.isEmpty else { return }
-        let (volumes, live) = try await readVolumes()
-        let owner = owner(given: live)
-        for volume in volumes {
-            let object = live[volume.name]
-            let isDeleted = object == nil || object?["metadata"]?["deletionTimestamp"] != nil
-            guard isDeleted else { continue }
-            try await cluster.replace(volume, on: owner)
-        }
+        let volumes = contents.volumes.compactMap(HostVolume.init)
+        guard !volumes.isEmpty else { return }
+        // The mark goes first, so that no pod ever runs on a folder that looks safe to delete.
         await login.mark(volumes, asOutdated: false, on: owner, context: context)
-        if owner != node {
+        if contents.isCommitted {
             let claims = contents.running.intersection(volumes.compactMap(\.folder.claim))
             contents.running.subtract(claims)
             contents.awaited.formUnion(claims)
         }
-        contents.volumes = []
-        contents.destination = ""
-        try await save()
-    }
-
-    private func readVolumes() async throws -> (recorded: [HostVolume], live: [String: JSONValue]) {
-        let volumes = contents.volumes.compactMap(HostVolume.init)
-        var live: [String: JSONValue] = [:]
         for volume in volumes {
-            live[volume.name] = try await cluster.get(volume.original)
+            let object = try await cluster.get(volume.original)
+            let isDeleted = object == nil || object?["metadata"]?["deletionTimestamp"] != nil
+            guard isDeleted else { continue }
+            try await cluster.replace(volume, on: owner)
         }
-        return (volumes, live)
-    }
-
-    /// All objects are deleted before the first is created again, so one on the destination proves that no pod has used the others since.
-    private func owner(given live: [String: JSONValue]) -> String {
-        live.values.contains { HostVolume($0)?.node == contents.destination } ? contents.destination : node
+        contents = Contents(running: contents.running, awaited: contents.awaited)
+        try await save()
     }
 }
 

@@ -41,8 +41,13 @@ struct VolumeCopy: Sendable {
     /// Copies what has changed since, and compares both folders. Call this once the pod has stopped.
     func finish() async throws {
         context.progress("\(doing): the last changes")
-        for pass in [VolumeCopyScripts.Pass.contents, .tree, .verify] {
-            try await run(pass, allowsPartial: false)
+        do {
+            for pass in [VolumeCopyScripts.Pass.contents, .tree, .verify] {
+                try await run(pass, allowsPartial: false)
+            }
+        } catch let error as SlipwayError where error.retry == .transient {
+            // The node stays cordoned while a step is retried, which would keep the pod down for as long as a machine is out of reach.
+            throw failure(error.cause)
         }
     }
 
@@ -69,11 +74,15 @@ struct VolumeCopy: Sendable {
         }
         let log = failures.flatMap { $0.errorText.split(whereSeparator: \.isNewline) }
             .filter { VolumeCopyScripts.Notice($0) == nil }.map { TerminalText.clean($0) }
-        throw SlipwayError(
-            .failed, at: Address(.node, move.from), doing: doing, cause: log.first ?? "rsync ended with status \(first.exitStatus)",
+        throw failure(log.first ?? "rsync ended with status \(first.exitStatus)", log: Array(log.dropFirst().suffix(10)))
+    }
+
+    private func failure(_ cause: String, log: [String] = []) -> SlipwayError {
+        SlipwayError(
+            .failed, at: Address(.node, move.from), doing: doing, cause: cause,
             hint: "the volume stays on \(move.from), and \(move.to) has a partial copy in \(TerminalText.clean(volume.path)); "
-                + "fix that, then run the same command again",
-            log: Array(log.dropFirst().suffix(10)))
+                + "fix the cause, then run the same command again",
+            log: log)
     }
 
     private func show(_ notice: VolumeCopyScripts.Notice, in lines: ProgressOnChange) {

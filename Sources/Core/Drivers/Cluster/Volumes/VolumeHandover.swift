@@ -216,7 +216,8 @@ extension ClusterAccess {
         try await apply(volume.copy(on: node))
         guard let claim = volume.folder.claim?.split(separator: "/"), claim.count == 2 else { return }
         // The claim is `Lost` now, and its pod can't be scheduled. Kubernetes would correct that too, but takes up to 15 seconds.
-        try? await patch(path: "/api/v1/namespaces/\(claim[0])/persistentvolumeclaims/\(claim[1])/status", ["status": ["phase": "Bound"]])
+        let path = "/api/v1/namespaces/\(claim[0])/persistentvolumeclaims/\(claim[1])/status"
+        try? await patch(path: path, ["status": volume.claimStatus])
     }
 
     /// Deletes a volume's object, unless it was replaced already. No provisioner erases the data of a volume that is still claimed.

@@ -7,6 +7,9 @@ import Planning
 struct VolumeMover: Sendable {
     /// The seconds after which a claim without any pod isn't waited for, because its application was scaled down or has finished.
     private static let podGrace = 30.0
+    /// The longest that a stopped pod waits for its destination, before it returns to the old copy.
+    private static let waitWhileDown = Duration.seconds(10)
+    private static let watchInterval = Duration.seconds(3)
 
     let driver: ClusterDriver
     let wait: ApplicationWait
@@ -14,6 +17,7 @@ struct VolumeMover: Sendable {
 
     private var cluster: any ClusterAccess { wait.cluster }
     private var context: StepContext { wait.context }
+    private var adviceToFixNode: Advice { "fix it: \(slipway: "validate cluster \(wait.state.name)")" }
 
     /// Moves the volumes, and waits for their applications. That includes those that an earlier run has moved.
     func run() async throws {
@@ -43,23 +47,41 @@ struct VolumeMover: Sendable {
                 doing: "installing rsync", timeout: .seconds(900))
         }
         for copy in copies {
-            try await copy.begin()
+            try await whileNodesAreReady(for: move, copy.begin)
         }
 
         var record = try await MoveRecord(of: wait.node, in: cluster)
         let serving = try await pods(of: move).filter(\.isServing)
         record.contents.running.formUnion(serving.flatMap { $0.claimTitles.intersection(move.claims) })
         try await record.save()
-        try await checkDestination(of: move)
+        try await checkDestination(of: move, waiting: ClusterDriver.readyTimeout)
         var pulling = wait
         pulling.destination = move.to
         try await driver.evict(from: pulling, options) { $0.uses(anyOf: move.claims) }
         try await checkStopped(move)
         for copy in copies {
-            try await copy.finish()
+            try await whileNodesAreReady(for: move, copy.finish)
         }
-        try await checkDestination(of: move)
+        try await checkDestination(of: move, waiting: Self.waitWhileDown)
         try await handOver(move, noting: &record)
+    }
+
+    /// Ends a copy when one of its nodes fails. Behind a jump host, SSH takes many minutes to notice that a machine is gone.
+    private func whileNodesAreReady(for move: VolumeMove, _ copy: @escaping @Sendable () async throws -> Void) async throws {
+        try await withThrowingTaskGroup(of: Void.self) { group in
+            group.addTask(operation: copy)
+            group.addTask {
+                while true {
+                    // A simulated clock would advance with each of these sleeps.
+                    try await Task.sleep(for: Self.watchInterval)
+                    for node in [move.to, move.from] where (try? await cluster.node(node))?.isReady == false {
+                        throw refusal(of: move, "\(node) is no longer ready", hint: adviceToFixNode)
+                    }
+                }
+            }
+            defer { group.cancelAll() }
+            try await group.next()
+        }
     }
 
     private func handOver(_ move: VolumeMove, noting record: inout MoveRecord) async throws {
@@ -74,9 +96,8 @@ struct VolumeMover: Sendable {
         // No pod can start without the objects, so this check is final.
         try await checkStopped(move)
         await driver.machines.mark(volumes, asOutdated: true, on: move.from, context: context)
-        for volume in volumes {
-            try await cluster.replace(volume, on: move.to)
-        }
+        record.contents.isCommitted = true
+        try await record.save()
         try await record.finishHandover(login: driver.machines, context: context)
     }
 
@@ -84,7 +105,13 @@ struct VolumeMover: Sendable {
         var found: [HostVolume] = []
         for volume in move.volumes {
             let reference: JSONValue = ["apiVersion": "v1", "kind": "PersistentVolume", "metadata": ["name": .string(volume.name)]]
-            guard let object = try await cluster.get(reference).flatMap(HostVolume.init), object.node == move.from else { continue }
+            guard let stored = try await cluster.get(reference) else {
+                // Another step may be about to finish an earlier handover to this node. Going on would delete the volume with it.
+                var error = refusal(of: move, "its PersistentVolume doesn't exist", hint: "check that the claim is bound")
+                error.retry = .transient
+                throw error
+            }
+            guard let object = HostVolume(stored), object.node == move.from else { continue }
             if object.folder.path == volume.path {
                 found.append(object)
             }
@@ -101,12 +128,12 @@ struct VolumeMover: Sendable {
         throw refusal(of: move, "the pod \(pod.title) may still write to it", hint: "make sure that the pod can stop")
     }
 
-    private func checkDestination(of move: VolumeMove) async throws {
-        let isOpen = try await context.pollUntilDone(every: .seconds(1), for: ClusterDriver.readyTimeout) {
+    private func checkDestination(of move: VolumeMove, waiting timeout: Duration) async throws {
+        let isOpen = try await context.pollUntilDone(every: .seconds(1), for: timeout) {
             try await cluster.node(move.to)?.takesPods == true ? nil : "waiting for \(move.to) to take pods"
         }
         guard !isOpen else { return }
-        throw refusal(of: move, "\(move.to) is cordoned or not ready", hint: "fix it: \(slipway: "validate cluster \(wait.state.name)")")
+        throw refusal(of: move, "\(move.to) is cordoned or not ready", hint: adviceToFixNode)
     }
 
     private func refusal(of move: VolumeMove, _ cause: String, hint: Advice) -> SlipwayError {

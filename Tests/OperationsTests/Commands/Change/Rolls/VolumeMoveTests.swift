@@ -128,7 +128,7 @@ import Testing
         try await withDatabase { harness in
             harness.simulator.machine(Self.old) { $0.services[.kubelet] = .failed }
             let error = try await expectError(.refused) { try await move(harness) }
-            #expect(error.hint?.contains("login and kubelet work") == true, "\(error)")
+            #expect(error.hint?.contains("repair it first: slipway validate cluster demo") == true, "\(error)")
         }
     }
 
@@ -145,6 +145,23 @@ import Testing
         }
     }
 
+    @Test func lostConnectionInTheLastPassBringsThePodBack() async throws {
+        try await withDatabase { harness in
+            let isEvicted = Mutex(false)
+            let attempts = Mutex(0)
+            harness.simulator.fail { call, isAfter in
+                if call.contains("evict default/db-0") { isEvicted.withLock { $0 = true } }
+                guard !isAfter, call.contains("receive a volume"), isEvicted.withLock({ $0 }) else { return nil }
+                attempts.withLock { $0 += 1 }
+                return SlipwayError(.failed, doing: "copying", cause: "the connection broke", retry: .transient)
+            }
+            await #expect(throws: RunFailure.self) { try await move(harness) }
+            let count = attempts.withLock { $0 }
+            #expect(count == 1, "a retry would keep the pod down")
+            try expectDatabase(on: Self.old, harness)
+        }
+    }
+
     enum Accident: CaseIterable { case failure, interrupt, killThenRerun, killThenRevert }
 
     /// The promise itself: whatever happens at any change of the move, the database runs on a copy that has all of its writes.
@@ -156,8 +173,10 @@ import Testing
             calls = Array(
                 harness.simulator.changes.all[start...].drop { !$0.contains("install rsync") }.prefix { !$0.contains("systemctl stop") })
         }
-        let handover = try #require(calls.firstIndex { $0.hasPrefix("api apply PersistentVolume") })
-        for stop in TestDepth.sample(Array(calls.indices), oneIn: 4) + [handover, handover + 1] {
+        // The call after the marks on both old folders commits the handover.
+        let handover = try #require(calls.firstIndex { $0.contains("mark a volume") }) + 2
+        let firstObject = try #require(calls.firstIndex { $0.hasPrefix("api apply PersistentVolume") })
+        for stop in TestDepth.sample(Array(calls.indices), oneIn: 4) + [handover, handover + 1, firstObject + 1] {
             try await withDatabase { harness in
                 let count = Mutex(-1)
                 harness.simulator.fail { [interrupt = harness.interrupt] call, isAfter in
@@ -172,6 +191,11 @@ import Testing
                 _ = try? await move(harness)
                 harness.simulator.fail(nil)
                 let comment: Comment = "at \(stop), \(calls[stop])"
+                if accident != .failure {
+                    let left = try network(harness)
+                    let marked = left.claimedFolders.values.filter { left.volumeFolders?[$0.node]?[$0.path]?.isOutdated == true }
+                    #expect(marked.isEmpty, comment)
+                }
                 switch accident {
                 // A mark that can't be changed only gets a warning.
                 case .failure where calls[stop].contains("mark a volume"): #expect(try await harness.state().machines[Self.old] == nil)
