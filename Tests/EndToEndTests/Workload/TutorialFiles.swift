@@ -60,7 +60,8 @@ struct TutorialFiles: Sendable {
         mkdir -p "$PGDATA"
         chown 999:999 "$PGDATA"
         if [ ! -s "$PGDATA/PG_VERSION" ]; then
-            as_postgres initdb --no-sync --username="$POSTGRES_USER" --pwfile="$POSTGRES_PASSWORD_FILE" --auth=scram-sha-256
+            as_postgres initdb --no-sync --username="$POSTGRES_USER" --pwfile="$POSTGRES_PASSWORD_FILE" --auth=scram-sha-256 \\
+                ${POSTGRES_INITDB_WALDIR:+"--waldir=$POSTGRES_INITDB_WALDIR"}
             echo 'host all all all scram-sha-256' >>"$PGDATA/pg_hba.conf"
             echo "CREATE DATABASE $POSTGRES_USER;" | as_postgres postgres --single -D "$PGDATA" postgres
         fi
