@@ -14,15 +14,20 @@ import Testing
         let address = IPv4Address(rawValue: 127 << 24 | UInt32.random(in: 0x10000...0xfffffe))
         var isReachable = true
 
-        var lists: String { "/run/slipway-volumes/\(URL(filePath: top).lastPathComponent)" }
+        var lists: String { "\(top)/run/\(URL(filePath: top).lastPathComponent)" }
         var old: String { "\(top)/it's %old% $(here)" }
         var new: String { "\(top)/it's %new% $(here)" }
         var source: VolumeCopyScripts { VolumeCopyScripts(volume: URL(filePath: top).lastPathComponent, path: old, in: state) }
         var destination: VolumeCopyScripts { VolumeCopyScripts(volume: "data", path: new, in: state) }
 
         func sender(_ pass: VolumeCopyScripts.Pass) -> String {
-            source.send(pass, to: isReachable ? address : IPv4Address(rawValue: address.rawValue + 1)).text
+            isolated(source.send(pass, to: isReachable ? address : IPv4Address(rawValue: address.rawValue + 1)))
         }
+
+        var receiver: String { isolated(destination.receive(from: "old", at: address)) }
+
+        /// Other tests check that nothing in this computer's /run changes.
+        private func isolated(_ script: HostScript) -> String { script.text.replacing("/run/slipway-volumes", with: "\(top)/run") }
 
         @discardableResult
         func run(_ script: String, in folder: String) async throws -> String {
@@ -31,10 +36,10 @@ import Testing
             return result.output
         }
 
-        func connect(_ sender: String) async throws -> ProgramResult {
+        func connect(_ sender: String, to receiver: String? = nil) async throws -> ProgramResult {
             let script =
                 #"cd "$1"; rm -f pipe; mkfifo pipe; { sh -c "$2" <pipe; echo $? >status; } | sh -c "$3" >pipe && exit "$(cat status)""#
-            return try await Shell.run(script, arguments: [top, sender, destination.receive(from: "old", at: address).text])
+            return try await Shell.run(script, arguments: [top, sender, receiver ?? self.receiver])
         }
 
         func copy(_ passes: VolumeCopyScripts.Pass...) async throws {
@@ -59,10 +64,7 @@ import Testing
 
         static func with(isReachable: Bool = true, _ body: (Machines) async throws -> Void) async throws {
             let machines = Machines(isReachable: isReachable)
-            defer {
-                try? FileManager.default.removeItem(atPath: machines.top)
-                try? FileManager.default.removeItem(atPath: machines.lists)
-            }
+            defer { try? FileManager.default.removeItem(atPath: machines.top) }
             try await body(machines)
         }
     }
@@ -123,8 +125,7 @@ import Testing
                 while [ ! -d "$4" ] || flock --nonblock "$4" true; do sleep 0.01; done
                 sh -c "$2" <pipe | sh -c "$3" >pipe
                 """
-            let receiver = machines.destination.receive(from: "old", at: machines.address).text
-            let result = try await Shell.run(script, arguments: [machines.top, machines.sender(.whole), receiver, machines.lists])
+            let result = try await Shell.run(script, arguments: [machines.top, machines.sender(.whole), machines.receiver, machines.lists])
             #expect(result.status == 0 && !result.errors.contains("@relayed"), "\(result.errors)")
             try await machines.expectEqual()
         }
@@ -172,6 +173,17 @@ import Testing
             try #require(sender.contains("--keep-dirlinks"))
             _ = try await machines.connect(sender.replacing("copy --sparse --delete >&2", with: "copy >&2"))
             #expect(try await machines.run("ls outside", in: machines.top).isEmpty)
+        }
+    }
+
+    @Test func slowReceiverIsStillReachedDirectly() async throws {
+        try await Machines.with { machines in
+            try await machines.run("echo a >a", in: machines.old)
+            try await machines.run(machines.destination.prepareDestination.text, in: machines.top)
+            let slow = machines.receiver.replacing("exec flock", with: "sleep 1; exec flock")
+            try #require(slow != machines.receiver)
+            let result = try await machines.connect(machines.sender(.whole), to: slow)
+            #expect(result.status == 0 && !result.errors.contains("@relayed"), "\(result.errors)")
         }
     }
 
