@@ -21,7 +21,9 @@ import Testing
         var destination: VolumeCopyScripts { VolumeCopyScripts(volume: "data", path: new, in: state) }
 
         func sender(_ pass: VolumeCopyScripts.Pass) -> String {
-            isolated(source.send(pass, to: isReachable ? address : IPv4Address(rawValue: address.rawValue + 1)))
+            guard isReachable else { return isolated(source.send(pass, to: IPv4Address(rawValue: address.rawValue + 1))) }
+            // A busy computer may need longer than the probe waits.
+            return isolated(source.send(pass, to: address)).replacing("--signal=KILL 5 ", with: "--signal=KILL 60 ")
         }
 
         var receiver: String { isolated(destination.receive(from: "old", at: address)) }

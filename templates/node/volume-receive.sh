@@ -10,8 +10,9 @@ mkdir -p "$work"
 exec 5>"$work/running"
 flock --wait 60 5
 listener=
+# Waits for the listener, because the next pass needs its port.
 stop_listening() {
-    [ -z "$listener" ] || { pkill -P "$listener"; kill "$listener"; } 2>/dev/null || :
+    [ -z "$listener" ] || { pkill -P "$listener"; kill -KILL "$listener"; wait "$listener"; } 2>/dev/null || :
     listener=
 }
 trap 'stop_listening; rm -r "$work"' EXIT

@@ -19,7 +19,7 @@ flock --wait 60 5 || { echo "an earlier copy of $FOLDER is still running" >&2 &&
 
 # On SIGTERM, socat would wait for its peer to close the connection.
 answers() {
-    timeout --foreground --signal=KILL 5 socat -t 5 - "$1,retry=50,interval=0.05" </dev/null 2>/dev/null | grep -q '^@RSYNCD'
+    timeout --foreground --signal=KILL 5 socat -t 60 - "$1,forever,interval=0.05" </dev/null 2>/dev/null | grep -q '^@RSYNCD'
 }
 
 # Chooses TLS if the receiver answers there, and otherwise standard input and output.
