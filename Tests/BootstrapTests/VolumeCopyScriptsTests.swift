@@ -196,7 +196,7 @@ import Testing
                 read -r identity; echo "$identity" | base64 -d >own
                 openssl req -x509 -newkey ed25519 -nodes -subj /CN=volume -keyout - >other 2>/dev/null
                 for key in ,cert=own ,cert=other ''; do
-                    socat -t 60 - "OPENSSL:\(machines.address):\(VolumeCopyScripts.port),verify=0,retry=600,interval=0.1$key" </dev/null 2>/dev/null | grep -c RSYNCD >&2
+                    socat -u "OPENSSL:\(machines.address):\(VolumeCopyScripts.port),verify=0,retry=600,interval=0.1,readbytes=8$key" - 2>/dev/null | grep -c RSYNCD >&2
                 done
                 echo direct
                 """

@@ -42,9 +42,7 @@ exec flock --wait 60 "$FOLDER" unshare --mount sh -ec '
 END
 
 if openssl req -x509 -newkey ed25519 -nodes -days 1 -subj /CN=volume -keyout - >"$work/identity" 2>/dev/null; then
-    # The sender's probe has no input, and by default socat would then give rsync only half a second to answer.
-    socat -t 60 -b 262144 \
-        "OPENSSL-LISTEN:$PORT,bind=$ADDRESS,reuseaddr,fork,max-children=8,cert=$work/identity,cafile=$work/identity,verify=1" \
+    socat -b 262144 "OPENSSL-LISTEN:$PORT,bind=$ADDRESS,reuseaddr,fork,max-children=8,cert=$work/identity,cafile=$work/identity,verify=1" \
         "EXEC:sh $work/receive" >/dev/null 2>&1 &
     listener=$!
 fi

@@ -17,9 +17,9 @@ exec 3<&0 4>&1 5<"$LISTS"
 flock --wait 60 5 || { echo "an earlier copy of $FOLDER is still running" >&2 && exit 1; }
 [ "$PASS" != whole ] || rm -f "$LISTS"/*
 
-# On SIGTERM, socat would wait for its peer to close the connection.
+# Only reads, because an early end of input can stop the receiver before it has answered. On SIGTERM, socat would wait for its peer.
 answers() {
-    timeout --foreground --signal=KILL 5 socat -t 60 - "$1,forever,interval=0.05" </dev/null 2>/dev/null | grep -q '^@RSYNCD'
+    timeout --foreground --signal=KILL 5 socat -u "$1,forever,interval=0.05,readbytes=8" - </dev/null 2>/dev/null | grep -q '^@RSYNCD'
 }
 
 # Chooses TLS if the receiver answers there, and otherwise standard input and output.
