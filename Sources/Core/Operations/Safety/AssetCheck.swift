@@ -5,7 +5,7 @@ import StateStore
 
 /// Checks that the asset source has what a plan installs.
 struct AssetCheck: Sendable {
-    /// What the machines of one architecture need.
+    /// The assets that the machines of one architecture need.
     private struct Needs {
         var images: Set<ContainerImage> = []
         /// The roles that need binaries.

@@ -43,7 +43,7 @@ extension Planner {
 }
 
 extension HostFacts {
-    /// Those of etcd and its dependents that are installed and not inactive, with etcd last.
+    /// The control plane services that must be stopped: each one that is installed and not inactive. etcd comes last.
     var etcdAndDependentsToStop: [NodeService] {
         [NodeService.apiserver, .controllerManager, .scheduler, .etcd].filter { service in
             guard let status = services[service] else { return false }

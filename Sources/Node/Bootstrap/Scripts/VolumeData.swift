@@ -2,7 +2,7 @@ public import ClusterModel
 
 /// Scripts for the data of volumes that are paths on a host.
 public enum VolumeData {
-    /// What `checkScript` has found, as positions in its list of paths.
+    /// The results of `checkScript`, as positions in its list of paths.
     public struct Findings: Sendable {
         public var withData: Set<Int> = []
         /// The folders that a move has marked as an old or partial copy. They don't count as having data.

@@ -69,7 +69,7 @@ extension LossAnalysis {
         var secondsToEviction: Int { (taintDelay ?? 0) + (toleration ?? 0) }
     }
 
-    /// What becomes of a lost pod, unless the scheduler finds no node for it.
+    /// The expected outcome for a lost pod, assuming that the scheduler finds a node for it.
     private struct Prospect {
         var outcome: LossForecast.Pod.Outcome
         var cause: Cause?

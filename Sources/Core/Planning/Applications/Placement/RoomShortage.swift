@@ -8,7 +8,7 @@ enum RoomShortage {
     case places(needed: Int, available: Int)
     case total(requested: ComputeResources, available: ComputeResources)
 
-    /// What a node has left for pods other than those of DaemonSets.
+    /// A node's capacity after its DaemonSets' pods are subtracted.
     private struct Room {
         var resources: ComputeResources
         var pods: Int
