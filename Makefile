@@ -4,6 +4,7 @@
 .PHONY: help install dist image container package release man build assets demo check test test-unit test-long test-aws test-hetzner test-current test-official bench lint golden pictures clean
 MAKEFLAGS += --no-print-directory
 PREFIX ?= /usr/local
+BUILD_FOLDER := $(or $(SWIFTPM_BUILD_DIR),.build)
 
 # Elsewhere the scripts would fail before they could explain anything: macOS has bash 3.2.
 ifneq ($(shell uname -s),Linux)
@@ -45,7 +46,7 @@ release: ## draft a GitHub release from the files in artifacts (TAG=v0.3.0)
 	@scripts/packaging/release
 
 man: build ## write the manual pages to artifacts/man/man1
-	@.build/debug/slipway man artifacts/man/man1
+	@"$(BUILD_FOLDER)"/debug/slipway man artifacts/man/man1
 
 assets: ## prepare the mirror of Kubernetes' binaries; prints its path last
 	@scripts/prepare/assets
@@ -84,7 +85,7 @@ bench: ## measure beside floors and peers in one run; prints ratios (as root; Be
 golden: ## regenerate the golden files from the current code
 	@scripts/setup test
 	@scripts/build --build-tests
-	SLIPWAY_REFRESH_GOLDEN=1 .build/debug/slipwayPackageTests.xctest --testing-library swift-testing --skip EndToEndTests --skip CrashMatrixTests
+	SLIPWAY_REFRESH_GOLDEN=1 "$(BUILD_FOLDER)"/debug/slipwayPackageTests.xctest --testing-library swift-testing --skip EndToEndTests --skip CrashMatrixTests
 	@git status --short -- Tests
 
 pictures: build ## regenerate the README's recording and the picture of the report (as root)
@@ -93,4 +94,4 @@ pictures: build ## regenerate the README's recording and the picture of the repo
 	SLIPWAY_TEST_ARTIFACTS=$(CURDIR)/docs/images scripts/test-one ReportBrowserTests/showsMachinesAndTheCriticalPath
 
 clean: ## remove what was built here (the caches stay)
-	rm -rf .build/* .build artifacts
+	rm -rf .build artifacts

@@ -3,16 +3,37 @@ import PackageDescription
 
 // docs/dev/architecture.md describes the modules. ClusterModel, Planning, Bootstrap and PKI import no networking library.
 
-let languageSettings: [SwiftSetting] = [
+let swiftSettings: [SwiftSetting] = [
     .swiftLanguageMode(.v6),
     .enableUpcomingFeature("ExistentialAny"),
     .enableUpcomingFeature("InternalImportsByDefault"),
     .enableUpcomingFeature("MemberImportVisibility"),
 ]
 
-// `scripts/build --incremental`. scripts/compile/swiftc recognizes Slipway's modules by this definition.
-let isIncremental = Context.environment["SLIPWAY_BUILD_INCREMENTAL"] != nil
-let swiftSettings = languageSettings + (isIncremental ? [.define("SLIPWAY_INCREMENTAL", .when(configuration: .debug))] : [])
+/// Tests spend much of their time in these modules.
+let optimizedForTests: Set = [
+    "Addons", "Bootstrap", "ClusterModel", "HostFiles", "PKI", "Planning", "SimulatedCloud", "StateStore", "TerminalLayout",
+]
+
+/// Slipway spends little CPU time in these modules, and optimizing them would take about five times as long as compiling them.
+let unoptimizedInRelease: Set = [
+    "Addons", "Assets", "AWSAPI", "AWSCloud", "AWSRequests", "Drivers", "HetznerCloud", "HostsCloud", "KopsImport", "LocalCloud",
+    "Operations", "PKI", "Redaction", "Rehearsal", "SlipwayCommands", "SpecFormat", "UnaryRPC",
+]
+
+/// `scripts/build --optimize` sets this variable. Plain debug builds stay unoptimized, so that a debugger can follow them.
+let optimizesForTests = Context.environment["SLIPWAY_BUILD_OPTIMIZED"] != nil
+
+func settings(for module: String) -> [SwiftSetting] {
+    var settings = swiftSettings
+    if optimizesForTests && optimizedForTests.contains(module) {
+        settings.append(.unsafeFlags(["-O"], .when(configuration: .debug)))
+    }
+    if unoptimizedInRelease.contains(module) {
+        settings.append(.unsafeFlags(["-Onone", "-assert-config", "Release"], .when(configuration: .release)))
+    }
+    return settings
+}
 
 /// The folder that holds a group of targets.
 enum Group: String {
@@ -25,7 +46,7 @@ enum Group: String {
 }
 
 func target(_ name: String, in group: Group, _ dependencies: [Target.Dependency]) -> Target {
-    .target(name: name, dependencies: dependencies, path: "\(group.rawValue)/\(name)", swiftSettings: swiftSettings)
+    .target(name: name, dependencies: dependencies, path: "\(group.rawValue)/\(name)", swiftSettings: settings(for: name))
 }
 
 /// Every test target names ClusterModel, because SwiftPM rebuilds a target only when a direct dependency changes.

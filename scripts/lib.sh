@@ -6,6 +6,7 @@
 # shellcheck disable=SC2034 # the scripts that source this use them
 {
   root=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
+  build_folder=${SWIFTPM_BUILD_DIR:-$root/.build}
   # The same default as AssetCache.defaultRoot.
   if ((EUID == 0)); then
     cache=${SLIPWAY_CACHE:-/var/cache/slipway}
@@ -20,15 +21,6 @@
 
 # Plain `su`, and sudo with an ordinary user's PATH, leave these out.
 [[ :$PATH: == *:/usr/sbin:* ]] || PATH=$PATH:/usr/sbin:/sbin
-
-# The package manager builds all anew when it gets to the same folder by another path (scripts/build).
-if [[ -L $root/.build ]]; then
-  SWIFTPM_BUILD_DIR=$(readlink "$root/.build")
-  export SWIFTPM_BUILD_DIR
-else
-  # It would be another clone's folder.
-  unset SWIFTPM_BUILD_DIR
-fi
 
 # ---- saying ----------------------------------------------------------------
 

@@ -27,3 +27,17 @@ jobs:
         with:
           name: logs
           path: artifacts
+
+  plain:
+    name: Build without the scripts
+    runs-on: ubuntu-24.04
+    timeout-minutes: 90
+    container:
+      image: swift:6.3-bookworm@sha256:b9e0e29363c4463ea1726ccc9d9b6a0b37ade2c8794dcec6e2c8fdcf1eef7a99
+    steps:
+      - uses: actions/checkout@11d5960a326750d5838078e36cf38b85af677262 # v4.4.0
+        with:
+          persist-credentials: false
+      - run: scripts/setup build
+      # Editors and packagers build this way, without the options of scripts/build.
+      - run: swift build --build-tests

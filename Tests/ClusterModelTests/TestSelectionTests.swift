@@ -6,7 +6,6 @@ import Testing
 /// Checks how tests and their cases are selected.
 @Suite struct TestSelectionTests {
     private static let root = URL(filePath: #filePath).deletingLastPathComponent().appending(path: "../..").standardized
-    private static let checkouts = root.appending(path: ".build/checkouts")
 
     /// A trait that the script overlooks would put its test into the wrong part of the run.
     @Test(arguments: ["long", "sampled", "realTime", "matrix"]) func scriptFindsEveryTrait(_ tier: String) throws {
@@ -56,20 +55,15 @@ import Testing
         #expect(throws: CaseSelection.UnknownCase.self) { try select("create,rol/aws") }
     }
 
-    /// The compiler wrapper ignores a module that doesn't exist.
-    @Test(.enabled(if: FileManager.default.fileExists(atPath: TestSelectionTests.checkouts.path), "the dependencies aren't in .build"))
-    func everyModuleWithItsOwnOptimizationExists() throws {
-        let lists = try ["optimized-in-debug", "unoptimized-in-release"].map {
-            try String(contentsOf: Self.root.appending(path: "scripts/compile/\($0).txt"), encoding: .utf8)
-        }
-        let modules = lists.flatMap { $0.split(separator: "\n") }.filter { !$0.hasPrefix("#") }
-        #expect(modules.count > 10)
-        let packages = try FileManager.default.contentsOfDirectory(atPath: Self.checkouts.path).map { Self.checkouts.appending(path: $0) }
-        let manifests = ([Self.root] + packages).compactMap {
-            try? String(contentsOf: $0.appending(path: "Package.swift"), encoding: .utf8)
-        }
-        let quoted = Set(manifests.flatMap { $0.split(separator: "\"") })
-        #expect(Set(modules).subtracting(quoted) == [])
+    /// The manifest ignores a name in these lists that no target has.
+    @Test(arguments: ["optimizedForTests", "unoptimizedInRelease"]) func everyModuleWithItsOwnOptimizationExists(_ list: String) throws {
+        let manifest = try String(contentsOf: Self.root.appending(path: "Package.swift"), encoding: .utf8)
+        let start = try #require(manifest.firstRange(of: "let \(list): Set = ["))
+        let entries = manifest[start.upperBound...].prefix { $0 != "]" }
+        let modules = entries.matches(of: /"(\w+)"/).map { $0.1 }
+        let targets = manifest.matches(of: /target\(\s*"(\w+)", in:/).map { $0.1 }
+        #expect(modules.count > 5)
+        #expect(Set(modules).subtracting(targets) == [])
     }
 
     private static func affectedTests(_ path: String) throws -> [String] {

@@ -21,7 +21,7 @@ start_assets() { start_job assets "$artifacts/assets.log" "$root/scripts/prepare
 
 # Call this after the build.
 find_program() {
-  SLIPWAY_TEST_BINARY=$(realpath "$root/.build/debug")/slipway
+  SLIPWAY_TEST_BINARY=$(realpath "$build_folder/debug")/slipway
   export SLIPWAY_TEST_BINARY
 }
 

@@ -56,35 +56,50 @@ import Testing
         #expect(run.code == 0, "\(run)")
     }
 
-    /// A copy of the build script, whose `swift` prints its compilers, and warns about a file only if it has changed.
+    /// A copy of the build script, whose `swift` prints its compiler and options, and warns about a file only if it has changed.
     private static let build = #"""
         cp -r "$ROOT/scripts" "$ROOT/.swift-version" .
         mkdir -p Sources toolchain/bin; touch -d yesterday Sources/A.swift; cp /bin/true toolchain/bin/clang
         export SLIPWAY_CACHE=$PWD/cache
         fake swiftc 'echo "\"runtimeResourcePath\": \"$HOME/toolchain/lib/swift\""'
         fake swift '[ $1 = build ] || exec echo "Swift version $(cat version)"
-            echo "wrapper=${SWIFT_EXEC:+yes} $(command -v clang) $*"
+            echo "optimized=${SLIPWAY_BUILD_OPTIMIZED:-0} $(command -v clang) $*"
             [ built -nt Sources/A.swift ] || echo "$HOME/Sources/A.swift:1:1: warning: unused"
             touch -d "1 hour ago" built'
 
         """#
 
-    @Test(arguments: [true, false]) func onlyTheTestedSwiftGetsTheWrapper(isTested: Bool) async throws {
-        let version = isTested ? "cp .swift-version version" : "echo 99.1 >version"
-        let run = try await run(Self.build + "\(version); scripts/build >&2 && cat artifacts/build.log")
-        #expect(run.output.hasPrefix(isTested ? "wrapper=yes " : "wrapper= "), "\(run)")
-        #expect(run.output.contains("/toolchain/bin/clang build --build-system native"))
+    @Test func buildUsesTheToolchainsClangAndOneFolder() async throws {
+        let script = """
+            cp .swift-version version
+            SWIFTPM_BUILD_DIR=$PWD/elsewhere scripts/build --optimize >&2
+            cat artifacts/build.log; ls -d .build elsewhere/optimized
+            """
+        let run = try await run(Self.build + script)
+        #expect(run.output.contains("/toolchain/bin/clang build --build-system native"), "\(run)")
+        #expect(run.output.hasSuffix("\nelsewhere/optimized\n") && !run.output.contains(".build\n"), "\(run)")
     }
 
     @Test func onlyTestsOptimizeAndTheDemoKeepsTheirBuild() async throws {
         let script = """
             cp .swift-version version
-            for o in '--product slipway' --build-tests '--product slipway'; do
-              scripts/build $o >&2; grep -c '^Planning$' .build/toolchain/bin/optimized-in-debug.txt || true
+            for o in '--product slipway' --build-tests '--product slipway' --incremental; do
+              scripts/build $o >&2; grep -c '^optimized=1' artifacts/build.log || true
             done
             """
         let run = try await run(Self.build + script)
-        #expect(run.output == "0\n1\n1\n", "\(run)")
+        #expect(run.output == "0\n1\n1\n0\n", "\(run)")
+    }
+
+    @Test func debugBuildsStayIncrementalAndAReleaseNeverIs() async throws {
+        let script = """
+            cp .swift-version version
+            for o in '' --incremental '' '--configuration release'; do
+              scripts/build $o >&2; grep -c whole-module-optimization artifacts/build.log || true
+            done
+            """
+        let run = try await run(Self.build + script)
+        #expect(run.output == "1\n0\n0\n1\n", "\(run)")
     }
 
     @Test func warningFailsOnlyAStrictBuildEvenIfItIsOld() async throws {

@@ -3,10 +3,11 @@ import Testing
 
 /// The program has two copies of BoringSSL and loads OpenSSL for libssh2. If a function loses its prefix, one library can call another's.
 @Suite struct SymbolPrefixTests {
-    private static let checkouts = Manual.root.appending(path: ".build/checkouts").path
+    private static let buildFolder = ProcessInfo.processInfo.environment["SWIFTPM_BUILD_DIR"] ?? Manual.root.appending(path: ".build").path
+    private static let checkouts = "\(buildFolder)/checkouts"
 
     /// Undefined symbols count too, because the loader would resolve them to OpenSSL's functions.
-    @Test(.enabled(if: FileManager.default.fileExists(atPath: SymbolPrefixTests.checkouts), "the dependencies aren't in .build"))
+    @Test(.enabled(if: FileManager.default.fileExists(atPath: SymbolPrefixTests.checkouts), "the dependencies aren't checked out"))
     func everyBoringSSLSymbolHasAPrefix() async throws {
         let script = #"""
             set -eo pipefail
