@@ -1,3 +1,11 @@
+# The Service comes first, because a pod gets WEB_SERVICE_HOST only if the Service exists when the pod starts.
+apiVersion: v1
+kind: Service
+metadata: {name: web, namespace: notes}
+spec:
+  selector: {app: web}
+  ports: [{port: 80, targetPort: 8000}]
+---
 apiVersion: batch/v1
 kind: Job
 metadata: {name: migrate-1, namespace: notes} # A job runs once, so each release needs a new name.
@@ -35,7 +43,9 @@ spec:
           command: [gunicorn, --bind=0.0.0.0:8000, --worker-tmp-dir=/dev/shm, --access-logfile=-, "django.core.wsgi:get_wsgi_application()"]
           envFrom: [{configMapRef: {name: notes}}]
           ports: [{containerPort: 8000}]
-          readinessProbe: {httpGet: {path: /, port: 8000}, periodSeconds: 2}
+          readinessProbe: # Without the header, the probe sends the pod's address as the host, and Django rejects it.
+            httpGet: {path: /, port: 8000, httpHeaders: [{name: Host, value: localhost}]}
+            periodSeconds: 2
           lifecycle: {preStop: {exec: {command: [sleep, "5"]}}} # Requests still arrive until all nodes know that the pod is ending.
           volumeMounts: [{name: secret, mountPath: /run/secrets/notes}]
       volumes: [{name: secret, secret: {secretName: notes}}]
@@ -46,10 +56,3 @@ metadata: {name: web, namespace: notes}
 spec: # One pod at a time may be evicted, for example when its node is replaced.
   maxUnavailable: 1
   selector: {matchLabels: {app: web}}
----
-apiVersion: v1
-kind: Service
-metadata: {name: web, namespace: notes}
-spec:
-  selector: {app: web}
-  ports: [{port: 80, targetPort: 8000}]

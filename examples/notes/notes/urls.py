@@ -1,9 +1,11 @@
 from django.http import JsonResponse
 from django.urls import path
+from django.views.decorators.csrf import csrf_exempt
 
 from notes.models import Note
 
 
+@csrf_exempt  # This API has no login, so a forged request gains nothing.
 def notes(request):
     """All notes. A POST with `text` adds one."""
     if request.method == "POST":
