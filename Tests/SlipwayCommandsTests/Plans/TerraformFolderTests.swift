@@ -20,7 +20,7 @@ import Testing
             #expect(run.code == 0 && run.output.isEmpty, "\(run.messages)")
             #expect(
                 run.messages.hasSuffix(
-                    "  terraform '-chdir=\(shell.folder)/net work' output -json cluster | slipway create cluster demo -f - --yes\n"))
+                    "  terraform '-chdir=\(shell.folder)/net work' output -json cluster | slipway apply -f - --yes\n"))
             let file = "\(shell.folder)/net work/main.tf"
             let text = try String(contentsOfFile: file, encoding: .utf8)
             #expect(text.contains(#"resource "aws_vpc" "cluster""#) && shell.simulator.isEmpty)

@@ -37,7 +37,7 @@ struct TerraformFolder {
             wrote the network to \(file); to create it, and the cluster in it:
               \(terraform) init
               \(terraform) apply
-              \(terraform) output -json cluster | slipway create cluster \(cluster) -f - --yes
+              \(terraform) output -json cluster | slipway apply -f - --yes
             """)
     }
 }

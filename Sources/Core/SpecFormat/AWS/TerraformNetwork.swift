@@ -189,7 +189,7 @@ public enum TerraformNetwork {
         let routes = ["public"] + (network.isPrivate ? ["machines"] : [])
         let dependencies = routes.flatMap { ["aws_route.\($0)", "aws_route_table_association.\($0)"] }.joined(separator: ", ")
         return """
-            # terraform output -json cluster | slipway create cluster \(cluster.name) -f -
+            # terraform output -json cluster | slipway apply -f -
             output "cluster" {
               value = \(spec.text(depth: 1))
               depends_on = [\(dependencies)]

@@ -106,7 +106,7 @@ resource "aws_route_table_association" "public" {
   route_table_id = aws_route_table.public.id
 }
 
-# terraform output -json cluster | slipway create cluster demo -f -
+# terraform output -json cluster | slipway apply -f -
 output "cluster" {
   value = {
     apiVersion = "slipway.dev/v1alpha1"
