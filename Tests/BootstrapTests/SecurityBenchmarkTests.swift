@@ -96,7 +96,7 @@ import Testing
 
     /// `SLIPWAY_REFRESH_GOLDEN=1` regenerates the table.
     @Test func documentedTableIsUpToDate() throws {
-        let url = URL(filePath: #filePath).deletingLastPathComponent().appending(path: "../../docs/reference/cis-benchmark.md")
+        let url = URL(filePath: #filePath).deletingLastPathComponent().appending(path: "../../docs/reference/security.md")
         var text = try String(contentsOf: url, encoding: .utf8)
         let start = try #require(text.range(of: "| Check | Requirement | Slipway |\n"), "the table is missing")
         let end = text.range(of: "\n\n", range: start.lowerBound..<text.endIndex)?.lowerBound ?? text.index(before: text.endIndex)
@@ -104,12 +104,12 @@ import Testing
             text.replaceSubrange(start.lowerBound..<end, with: Benchmark.markdown.dropLast())
             try Data(text.utf8).write(to: url)
         }
-        #expect(text.contains(Benchmark.markdown), "the table in docs/reference/cis-benchmark.md is out of date")
+        #expect(text.contains(Benchmark.markdown), "the table in docs/reference/security.md is out of date")
         let passed = Benchmark.checks.filter { $0.verdict != .deviates && $0.verdict != .users }.count
         #expect(text.contains("pass \(passed) of the \(Benchmark.checks.count) checks"))
-        let limits = try String(contentsOf: url.deletingLastPathComponent().appending(path: "kubernetes-1.20.md"), encoding: .utf8)
+        let limits = try String(contentsOf: url.deletingLastPathComponent().appending(path: "../dev/nodes.md"), encoding: .utf8)
         for check in Benchmark.checks {
-            if case .passesFrom = check.verdict { #expect(limits.contains("(\(check.id))"), "kubernetes-1.20.md omits \(check.id)") }
+            if case .passesFrom = check.verdict { #expect(limits.contains("(\(check.id))"), "docs/dev/nodes.md omits \(check.id)") }
         }
     }
 }

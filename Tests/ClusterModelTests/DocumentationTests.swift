@@ -81,6 +81,16 @@ import Testing
         }
     }
 
+    /// A person should be able to read the manual in an evening.
+    @Test func manualIsShort() throws {
+        let paths = try Self.paths()
+        let pagesForUsers = paths.filter { !$0.hasPrefix("dev/") }
+        let contents = try paths.map { try String(contentsOf: Self.docs.appendingPathComponent($0), encoding: .utf8) }
+        let words = contents.flatMap { $0.split(whereSeparator: \.isWhitespace) }.count
+        #expect(pagesForUsers.count <= 30, "merge two pages")
+        #expect(words <= 52_000, "leave out what --help, explain, a plan or an error already says")
+    }
+
     @Test func architectureIsShortAndNamesFilesThatExist() throws {
         let content = try String(contentsOf: Self.docs.appendingPathComponent("dev/architecture.md"), encoding: .utf8)
         let count = content.split(whereSeparator: { $0.isWhitespace }).count

@@ -24,9 +24,9 @@ import Testing
     }
 
     @Test func documentationHasTheSameTable() throws {
-        let folder = URL(fileURLWithPath: #filePath).deletingLastPathComponent().appendingPathComponent("../../../docs/reference")
+        let folder = URL(fileURLWithPath: #filePath).deletingLastPathComponent().appendingPathComponent("../../../docs")
             .standardized
-        let pages = try ["kubernetes-1.20.md", "assets.md"].map {
+        let pages = try ["dev/nodes.md", "reference/environment.md"].map {
             try String(contentsOf: folder.appendingPathComponent($0), encoding: .utf8)
         }
         let lines = pages.joined().split(separator: "\n").filter { $0.hasPrefix("| 1.") }

@@ -15,6 +15,16 @@ struct AccessTests {
         try await store.run("bash", ["-euo", "pipefail", "-c", preamble + commands, store.harness.folder], limit: .seconds(1200)).expect(0)
     }
 
+    /// Writes the `cluster.yaml` that the guide applies: the spec in `base`, with `fragment` added.
+    private func writeSpec(_ base: String, adding fragment: String, in store: Store) async throws {
+        let folder = store.harness.folder
+        try Data(base.utf8).write(to: URL(filePath: "\(folder)/base.yaml"))
+        try Data(fragment.utf8).write(to: URL(filePath: "\(folder)/fragment.yaml"))
+        let files = ["-f", "\(folder)/base.yaml", "-f", "\(folder)/fragment.yaml"]
+        let merged = try await store.run(store.harness.binary, ["create", "cluster", "--dry-run", "-o", "yaml"] + files).expect(0)
+        try Data(merged.output.utf8).write(to: URL(filePath: "\(folder)/cluster.yaml"))
+    }
+
     @Test("a worker can't act as another node or approve certificates, and etcd has no Secret in clear")
     func workerAndEtcdRevealNothing() async throws {
         try await withHarness { harness in
@@ -47,6 +57,9 @@ struct AccessTests {
         try await withHarness { harness in
             let cluster = TwoZoneCluster(store: harness.store("state"))
             try await cluster.create(workers: 1)
+            let base = try await cluster.store.slipway("get", "spec", Self.name).expect(0).output
+            let fragment = try Manual.examples("yaml", in: "docs/guides/access.md", under: "Give users access")[0]
+            try await writeSpec(base, adding: fragment, in: cluster.store)
             try await follow("Give users access", block: 0, in: cluster.store)
             func asAna(_ arguments: String...) async throws -> ProgramResult {
                 try await harness.run("kubectl", ["--kubeconfig", "\(harness.folder)/ana.yaml"] + arguments)
@@ -66,6 +79,7 @@ struct AccessTests {
                 let review = #"{"apiVersion": "authentication.k8s.io/v1", "kind": "TokenReview", "spec": {"token": "\#(token)"}}"#
                 return try await cluster.kubectl("create", "-f", "-", "-o", "jsonpath={.status.authenticated}", input: review) == "true"
             }
+            try await writeSpec(base, adding: "spec: {podSecurity: baseline}\n", in: cluster.store)
             try await follow("Offboard a user", block: 0, in: cluster.store)
             _ = try await until("her permissions are revoked") { try await asAna("get", "secrets").status == 0 ? nil : true }
             try check(try await isTokenValid(), "her token has ended without a rotation")

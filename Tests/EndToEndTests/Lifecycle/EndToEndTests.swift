@@ -91,7 +91,7 @@ struct EndToEndTests {
             let sharedCluster = try await harness.sharedCluster()
             let site = WebSite(sharedCluster: sharedCluster)
             try await site.deploy()
-            let example = try Manual.examples("yaml", in: "docs/guides/aws-applications.md", under: "Publish an application").joined(
+            let example = try Manual.examples("yaml", in: "docs/start/aws.md", under: "Publish an application").joined(
                 separator: "---\n")
             _ = try await sharedCluster.kubectl("apply", "-f", "-", input: example)
             try await site.fetch(through: try sharedCluster.worker)

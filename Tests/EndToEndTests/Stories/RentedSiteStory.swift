@@ -59,7 +59,8 @@ struct RentedSiteStory {
         try Data(recipe.replacing(/image: docker.io\S+/, with: "image: slipway.example/ingress:1").utf8).write(to: URL(filePath: file))
         let examples = try Manual.examples("yaml", in: "docs/start/hosts.md", under: "Publish a web site")
         try check(examples.count == 2, "the start page has \(examples.count) examples")
-        servers.extra += examples[0].replacing("examples/hosts/ingress.yaml", with: file) + "\n"
+        let fields = examples[0].replacing("spec:\n", with: "")
+        servers.extra += fields.replacing("examples/hosts/ingress.yaml", with: file) + "\n"
         try servers.writeSpec()
         try await cluster.update().expect(0)
 

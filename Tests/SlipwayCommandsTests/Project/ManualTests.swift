@@ -47,6 +47,13 @@ import Testing
         """,
     ]
 
+    private static let initOptions: KeyValuePairs<String, [String]> = [
+        "local": [],
+        "aws": ["--access", "10.0.0.0/8", "--zones", "us-east-1a,us-east-1b,us-east-1c"],
+        "hetzner": ["--access", "10.0.0.0/8"],
+        "hosts": ["--hosts", "10.0.0.11,10.0.0.12,10.0.0.13"],
+    ]
+
     @Test func everyCommandParses() throws {
         var count = 0
         for page in try Manual.all {
@@ -74,7 +81,7 @@ import Testing
         let changes = try Manual.all.flatMap {
             $0.text.replacing("\\\n", with: "").matches(of: /slipway set cluster \w+ ([^`#\n]+)/).map { String($0.1) }
         }
-        #expect(changes.count > 8)
+        #expect(!changes.isEmpty)
         var stores: [FolderCopy] = []
         for spec in Self.clouds {
             let store = try await Self.withOfflineShell { shell in
@@ -93,13 +100,52 @@ import Testing
                     try store.write(to: shell.folder)
                     let file = try shell.write("true\n", to: "value")
                     let resolved: [String] = assignments.map { assignment in
-                        Manual.resolvingExample(in: assignment).replacing(/=@[^\/].*/, with: "=@\(file)")
+                        assignment.replacing(/=@[^\/].*/, with: "=@\(file)")
                     }
                     return await shell.run(["set", "cluster", "demo"] + resolved)
                 }
                 messages.append(run.code == 0 || Manual.reachedDownload(run.messages) ? "" : run.messages)
             }
             #expect(messages.contains(""), "\(change): \(messages)")
+        }
+    }
+
+    /// The manual shows a change as the part of the spec to add to `cluster.yaml`.
+    @Test func everySpecFragmentIsValidForOneOfTheClouds() async throws {
+        try await Self.withOfflineShell { shell in
+            var bases: [String] = []
+            for (cloud, options) in Self.initOptions {
+                let file = "\(shell.folder)/\(cloud).yaml"
+                let run = await shell.run(["init", "demo", "--cloud", cloud, "--out", file] + options)
+                try #require(run.code == 0, "\(run.messages)")
+                bases.append(file)
+            }
+            var count = 0
+            for page in try Manual.all {
+                for fragment in page.examples("yaml") where fragment.hasPrefix("spec:\n") {
+                    count += 1
+                    let examples = Manual.root.appending(path: "examples").path
+                    let file = try shell.write(fragment.replacing("[examples/", with: "[\(examples)/"), to: "fragment.yaml")
+                    var messages: [String] = []
+                    for base in bases where !messages.contains("") {
+                        let run = await shell.run("validate", "spec", "-f", base, "-f", file)
+                        messages.append(run.code == 0 || Manual.reachedDownload(run.messages) ? "" : run.messages)
+                    }
+                    #expect(messages.contains(""), "\(page.page): \(fragment)\(messages)")
+                }
+            }
+            #expect(count > 20)
+        }
+    }
+
+    /// The next `apply -f` undoes a change to the stored spec, so only the page for users of kops shows those commands.
+    @Test func guidesTeachOnlyTheFile() throws {
+        let storedSpecVerbs: Set = ["set", "edit", "replace", "update", "reconcile", "upgrade"]
+        let pages = try Manual.all.filter { $0.page.contains(/^docs\/(start|guides)\//) && $0.page != "docs/start/from-kops.md" }
+        #expect(pages.count > 10)
+        for page in pages {
+            let verbs = Manual.commandLines(page.examples("sh").joined()).compactMap(\.first)
+            #expect(storedSpecVerbs.isDisjoint(with: verbs), "\(page.page)")
         }
     }
 

@@ -26,7 +26,7 @@ import Testing
                 // All tests share one working folder.
                 if words == ["init"] { words += ["--out", "cluster.yaml"] }
                 words.replace(["cluster.yaml"], with: ["\(shell.folder)/cluster.yaml"])
-                let run = await shell.run(words.map { Manual.resolvingExample(in: $0) })
+                let run = await shell.run(words)
                 #expect(run.code == 0 || Manual.reachedDownload(run.messages), "\(words): \(run.messages)")
             }
         }

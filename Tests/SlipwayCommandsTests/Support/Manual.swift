@@ -32,11 +32,6 @@ struct Manual {
         return section.components(separatedBy: "```\(language)\n").dropFirst().map { $0.components(separatedBy: "```")[0] }
     }
 
-    /// Returns the argument with the absolute path of the example that it reads, if it reads one.
-    static func resolvingExample(in argument: String) -> String {
-        argument.replacing("=@examples/", with: "=@\(root.appending(path: "examples").path)/")
-    }
-
     /// Returns whether a command got as far as a download, which fails at the tests' closed proxy port, or for lack of helm.
     static func reachedDownload(_ messages: String) -> Bool {
         messages.contains("127.0.0.1:9") || messages.contains("https://helm.sh/docs/intro/install/")
