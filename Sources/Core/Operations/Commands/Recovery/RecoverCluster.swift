@@ -169,8 +169,9 @@ public struct RecoverCluster: Sendable {
             secrets.rotation == nil ? nil : "a key rotation may be unfinished: \(slipway: "rotate cluster \(name) --yes") finishes it"
         let lines: [String] = [text] + rebuilt.warnings + [warning].compactMap(\.self)
         await say(lines.map(Advice.init(text:)) + [rotation].compactMap(\.self), log: session)
-        // These lines stay out of the run log, because scripts and files may hold credentials.
-        if isBundleNewer { for line in RecoveredSpec.review(desired, stored: old?.desired, given: spec) { context.say("\(line)") } }
+        if isBundleNewer {
+            await context.showDifferences(of: desired, stored: old?.desired, given: spec)
+        }
     }
 
     /// Hosts that were removed while they were down don't know that, and describe the cluster as it was then.

@@ -36,3 +36,18 @@ enum RecoveredSpec {
         return bare
     }
 }
+
+extension OperationContext {
+    /// Prints the review of a spec that has just been recovered and stored. The lines stay out of the run log, because scripts and files
+    /// may hold credentials.
+    func showDifferences(of recovered: Cluster, stored: Cluster?, given: Cluster?) async {
+        var comparable = given
+        if let given, stored == nil {
+            // A file has the content of secret files and charts where a stored spec has versions, so they would always differ.
+            comparable = (try? await versioningSecretFiles(in: given.merged(with: recovered))) ?? given
+        }
+        for line in RecoveredSpec.review(recovered, stored: stored, given: comparable) {
+            say("\(line)")
+        }
+    }
+}
