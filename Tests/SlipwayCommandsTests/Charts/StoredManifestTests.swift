@@ -31,6 +31,35 @@ import Testing
         }
     }
 
+    /// The manual tells users to treat a difference that they don't recognize as a sign of a compromised control plane.
+    @Test(arguments: [false, true]) func recoveryShowsOnlyRealDifferencesFromTheFile(isEdited: Bool) async throws {
+        try await Shell.with { shell in
+            func spec(_ password: String) throws -> [String] {
+                let entry = "{name: shop, namespace: store, content: '\(Self.secret.replacing(Self.password, with: password))'}"
+                return try shell.chartSpec(entry, more: ", nodeDefaults: {files: [{path: /etc/token, content: \(password), secret: true}]}")
+            }
+            try await shell.transcript(["apply", "--yes"] + spec(Self.password))
+            try shell.remove("state/demo/state.json")
+
+            let printed = try await shell.transcript(["apply", "--recover"] + spec(isEdited ? "another-password" : Self.password))
+            #expect(printed.contains("rebuilt the state"))
+            for text in ["the recovered spec differs", "secretVersion", "storedVersion"] {
+                #expect(printed.contains(text) == isEdited, "\(printed)")
+            }
+        }
+    }
+
+    @Test func clusterNameStaysReadableIfASecretRepeatsIt() async throws {
+        try await Shell.with { shell in
+            let entry = "{name: shop, namespace: store, content: '\(Self.secret.replacing(Self.password, with: "demo"))'}"
+            try await shell.transcript(["apply", "--yes"] + shell.chartSpec(entry))
+            try shell.remove("state/demo/state.json")
+
+            let printed = try await shell.transcript(["update", "cluster", "demo", "--recover"])
+            #expect(printed.contains("rebuilt the state of cluster demo:"), "\(printed)")
+        }
+    }
+
     /// Older releases, and the digests in existing clusters, depend on this.
     @Test func otherEntriesKeepTheirStoredForm() async throws {
         try await Shell.with { shell in

@@ -40,7 +40,11 @@ struct StoreAccess: ParsableArguments {
     func store(at location: String?, successor: SecretsKey.Successor? = nil) throws -> any StateStore {
         var key = try key()
         key.successor = successor
-        key.observer = { [filter = Console.current.filter] in filter.add(parts: $0) }
+        key.observer = { [filter = Console.current.filter] secrets, cluster in
+            // A chart's values often repeat the cluster's name.
+            filter.addPublicNames(from: "name of \(cluster)") { [cluster] }
+            filter.add(parts: secrets)
+        }
         return try UserPaths.current.store(location).open(key: key, environment: CommandEnvironment.current.environment)
     }
 

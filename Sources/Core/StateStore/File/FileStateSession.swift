@@ -116,7 +116,7 @@ public actor FileStateSession: StateSession, JournalingSession {
     func seal(_ secrets: [String: Secret], lineage: String) throws -> KeyInfo {
         try checkLock()
         let seal = try store.seal(for: cluster, in: folder)
-        store.key.observer(secrets)
+        store.key.observer(secrets, cluster)
         try store.save(SecretsDocument(sealing: secrets, lineage: lineage, with: seal), in: folder)
         return seal.use
     }

@@ -134,7 +134,7 @@ public actor S3StateSession: StateSession, JournalingSession {
         let before = try await readSecrets()
         let copy = try await objects.head(keys.secretsCopy)
         let seal = try await store.seal(for: cluster, own: before?.bytes)
-        store.key.observer(secrets)
+        store.key.observer(secrets, cluster)
         let bytes = try SecretsDocument(sealing: secrets, lineage: lineage, with: seal).bytes()
         try await lease.verify()
         let condition: S3Condition = before.map { .matches(etag: $0.etag) } ?? .absent

@@ -12,8 +12,8 @@ public struct SecretsKey: Sendable {
     public var preferred: Kind
     /// The new key during a rotation. It seals everything, regardless of which key opened it.
     public var successor: Successor?
-    /// Receives all secrets that are opened or saved.
-    public var observer: @Sendable ([String: Secret]) -> Void = { _ in }
+    /// Receives all secrets that are opened or saved, and the name of their cluster.
+    public var observer: @Sendable (_ secrets: [String: Secret], _ cluster: String) -> Void = { _, _ in }
 
     public enum Kind: Sendable {
         case keyFile
@@ -54,7 +54,7 @@ public struct SecretsKey: Sendable {
     func open(_ document: SecretsDocument, cluster: String, _ files: FileSystem = .store) throws -> [String: Secret] {
         let (key, place) = try opener(of: document, cluster: cluster, files)
         let secrets = try document.open(with: key, at: place, cluster: cluster)
-        observer(secrets)
+        observer(secrets, cluster)
         return secrets
     }
 
