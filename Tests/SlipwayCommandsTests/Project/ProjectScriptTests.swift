@@ -60,10 +60,12 @@ import Testing
     private static let build = #"""
         cp -r "$ROOT/scripts" "$ROOT/.swift-version" .
         mkdir -p Sources toolchain/bin; touch -d yesterday Sources/A.swift; cp /bin/true toolchain/bin/clang
+        printf '#!/bin/sh\necho swiftc "$@"\n' >toolchain/bin/swiftc; chmod +x toolchain/bin/swiftc
         export SLIPWAY_CACHE=$PWD/cache
         fake swiftc 'echo "\"runtimeResourcePath\": \"$HOME/toolchain/lib/swift\""'
         fake swift '[ $1 = build ] || exec echo "Swift version $(cat version)"
             echo "optimized=${SLIPWAY_BUILD_OPTIMIZED:-0} $(command -v clang) $*"
+            for module in NIOCore Yams; do [ -z "$SWIFT_EXEC" ] || "$SWIFT_EXEC" -module-name $module -O; done
             [ built -nt Sources/A.swift ] || echo "$HOME/Sources/A.swift:1:1: warning: unused"
             touch -d "1 hour ago" built'
 
@@ -100,6 +102,17 @@ import Testing
             """
         let run = try await run(Self.build + script)
         #expect(run.output == "1\n0\n0\n1\n", "\(run)")
+    }
+
+    @Test func onlyAReleaseWithTheTestedSwiftChangesTheOptionsOfDependencies() async throws {
+        let script = """
+            compile() { scripts/build --configuration $1 >&2; grep ^swiftc artifacts/build.log || echo plain; }
+            cp .swift-version version; compile debug; compile release
+            echo 99.1 >version; compile release
+            """
+        let run = try await run(Self.build + script)
+        let release = "swiftc -module-name NIOCore -O -Onone -assert-config Release\nswiftc -module-name Yams -O\n"
+        #expect(run.output == "plain\n\(release)plain\n", "\(run)")
     }
 
     @Test func warningFailsOnlyAStrictBuildEvenIfItIsOld() async throws {
