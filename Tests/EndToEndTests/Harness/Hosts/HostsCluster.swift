@@ -7,7 +7,7 @@ struct HostsCluster: Sendable {
 
     let mock: HostsMock
     var name = "house"
-    /// Distinguishes the store and key of a second operator's computer.
+    /// Distinguishes the store, key and cache of a second operator's computer.
     var computer = ""
     /// How often a command may log in to the jump host. Each attempt to reach a dead host takes a login of its own.
     var jumpLoginLimit = 3
@@ -81,7 +81,11 @@ struct HostsCluster: Sendable {
     ) async throws -> ProgramResult {
         let before = try mock.logins
         var environment = ["SLIPWAY_STATE": store, "SLIPWAY_SUDO_PASSWORD_FILE": passwordFile ?? mock.passwordFile]
-        if !computer.isEmpty { environment["SLIPWAY_KEY_FILE"] = "\(store).key" }
+        if !computer.isEmpty {
+            environment["SLIPWAY_KEY_FILE"] = "\(store).key"
+            // The cache has the index of the user's stores, which would point to the first computer's.
+            environment["XDG_CACHE_HOME"] = "\(store).cache"
+        }
         var result = try await mock.run(at: .operatorNetwork, harness.binary, arguments, environment: environment, meanwhile: meanwhile)
         result.command = "slipway \(arguments.joined(separator: " "))"
         harness.say("\(text(result.seconds))  \(result.status)  \(result.command.replacing("\(harness.folder)/", with: ""))")
