@@ -42,7 +42,7 @@ package: ## build a Debian package, for Debian 12 and 13; prints its path last
 	@scripts/setup build
 	@scripts/packaging/package
 
-release: ## draft a GitHub release from the files in artifacts (TAG=v0.3.0)
+release: ## draft a GitHub release from the files in artifacts (TAG=v0.4.0)
 	@scripts/packaging/release
 
 man: build ## write the manual pages to artifacts/man/man1

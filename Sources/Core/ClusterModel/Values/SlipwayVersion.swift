@@ -1,6 +1,6 @@
 /// Slipway's own version.
 public enum SlipwayVersion {
-    public static let text = "0.3.0"
+    public static let text = "0.4.0"
 
     /// Whether this release is older than `other`. Build suffixes are ignored, and an invalid version returns false, so that neither locks
     /// a user out.
