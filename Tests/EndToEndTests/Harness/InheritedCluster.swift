@@ -2,13 +2,18 @@ import ClusterModel
 import Foundation
 import Glibc
 
-/// A cluster with a chart that the previous release creates, on local machines or on hosts, and that this release then manages.
+/// A cluster with a chart that an earlier release creates, on local machines or on hosts, and that this release then manages.
 struct InheritedCluster: Sendable {
     enum Provider: String, CaseIterable, Sendable { case local, hosts }
     enum Release: String, Sendable { case previous, current }
+    /// The release that `Setup.previousProgram` is. A cluster of 0.3 also gets a Helm release and a volume.
+    enum Origin: Sendable { case release02, release03 }
 
     static let name = "heir"
+    private static let notesTemplate =
+        "{apiVersion: v1, kind: ConfigMap, metadata: {name: notes}, data: {greeting: {{ .Values.greeting }} }}\n"
 
+    private let origin: Origin
     private let harness: Harness
     private let mock: HostsMock?
     private let files: ChartFiles
@@ -17,10 +22,12 @@ struct InheritedCluster: Sendable {
     var specFile: String { "\(files.folder)/cluster.yaml" }
 
     /// Creates the cluster with the previous release. After `body`, this release deletes it and must leave nothing behind.
-    static func with(_ provider: Provider, _ harness: Harness, _ body: (InheritedCluster) async throws -> Void) async throws {
+    static func with(_ provider: Provider, from origin: Origin, _ harness: Harness, _ body: (InheritedCluster) async throws -> Void)
+        async throws
+    {
         switch provider {
         case .local:
-            let cluster = try await InheritedCluster(harness, mock: nil)
+            let cluster = try await InheritedCluster(origin, harness, mock: nil)
             let machines = try HostMachines(uid: await cluster.uid())
             try await body(cluster)
             try await cluster.delete()
@@ -28,7 +35,7 @@ struct InheritedCluster: Sendable {
         case .hosts:
             try await HostsMock.with(harness, hosts: [.cp1, .w1, .w3]) { mock in
                 let found = try await HostsBaseline(mock)
-                let cluster = try await InheritedCluster(harness, mock: mock)
+                let cluster = try await InheritedCluster(origin, harness, mock: mock)
                 try await body(cluster)
                 try await cluster.delete()
                 try await found.expectUnchanged(mock.hosts)
@@ -36,19 +43,44 @@ struct InheritedCluster: Sendable {
         }
     }
 
-    private init(_ harness: Harness, mock: HostsMock?) async throws {
-        (self.harness, self.mock) = (harness, mock)
+    private init(_ origin: Origin, _ harness: Harness, mock: HostsMock?) async throws {
+        self.origin = origin
+        self.harness = harness
+        self.mock = mock
         files = ChartFiles(folder: "\(harness.folder)/state-\(UUID().uuidString)")
         try files.write()
+        try files.write("{apiVersion: v2, name: notes, version: 1.0.0}\n", to: "notes/Chart.yaml")
+        try files.write(Self.notesTemplate, to: "notes/templates/all.yaml")
         try writeSpec()
         try await slipway(.previous, "create", "cluster", "-f", specFile, "--yes").expect(0)
+        if origin == .release03 {
+            try await createVolume()
+        }
+    }
+
+    /// The volume is on the control plane node, which the stories never replace.
+    private func createVolume() async throws {
+        let server = TrafficServer(harness: harness, replicas: 1)
+        try await server.build()
+        try await slipway(.previous, "load", "image", Self.name, server.archive, "--yes").expect(0)
+        let node = try unwrap(try await machines(.previous).first { $0.role != "worker" }, "there is no control plane").name
+        let source = "hostPath: {path: /srv/kept, type: DirectoryOrCreate}"
+        try files.write(HostsVolume.manifest("kept", source: source, node: node), to: "volume.yaml")
+        try await kubectl("apply", "-f", "\(files.folder)/volume.yaml")
+        for name in ["kept", "shop"] {
+            try await kubectl("rollout", "status", "deployment/\(name)", "--timeout=5m")
+        }
+        try await kubectl("exec", "deployment/kept", "--", "/bin/busybox", "sh", "-c", "echo written >/kept/data")
     }
 
     /// - Parameter movesWorker: Whether the spec asks for another worker than the first: a larger one, or one on another host.
     func writeSpec(greeting: String = "first", movesWorker: Bool = false) throws {
+        let taints = origin == .release03 ? ", taints: []" : ""
+        let releases =
+            origin == .release03 ? "helmReleases: [{name: notes, namespace: shop, chart: notes, values: {greeting: \(greeting)}}]" : ""
         var machines = """
               cloud: {provider: local}
-              controlPlane: {zones: [local-a], count: 1}
+              controlPlane: {zones: [local-a], count: 1\(taints)}
               pools: [{name: nodes, count: 1, instanceType: \(movesWorker ? "local.medium" : "local.small")}]
             """
         if let mock {
@@ -56,7 +88,7 @@ struct InheritedCluster: Sendable {
             let jump = "{address: \(HostsMock.jumpAddress), user: \(HostsMock.jumpUser), hostKey: \"\(try mock.jumpFingerprint)\"}"
             machines = """
                   cloud: {provider: hosts, hosts: {login: {user: ops, identity: "\(mock.keyFile)", via: [\(jump)]}}}
-                  controlPlane: {count: 1, hosts: [\(try entry(.cp1))]}
+                  controlPlane: {count: 1, hosts: [\(try entry(.cp1))]\(taints)}
                   pools: [{name: nodes, count: 1, hosts: [\(try (movesWorker ? [.w3] : [.w1, .w3]).map(entry).joined(separator: ", "))]}]
                 """
         }
@@ -71,6 +103,7 @@ struct InheritedCluster: Sendable {
               addons: []
               assets: {source: "\(harness.mirror)"}
               manifests: [{name: shop, namespace: shop, chart: shop, valuesFiles: [values.yaml], values: {greeting: \(greeting), replicas: 2}}]
+              \(releases)
 
             """, to: "cluster.yaml")
     }
@@ -120,7 +153,7 @@ struct InheritedCluster: Sendable {
     }
 
     private func delete() async throws {
-        try await slipway(.current, "delete", "cluster", Self.name, "--yes", "--delete-backups").expect(0)
+        try await slipway(.current, "delete", "cluster", Self.name, "--yes", "--delete-backups", "--delete-volumes").expect(0)
     }
 
     // MARK: Inspecting
@@ -164,6 +197,15 @@ struct InheritedCluster: Sendable {
             }
         }
         return starts
+    }
+
+    /// Checks the Helm release's value, and that the volume's pod reads what it wrote under the earlier release.
+    func expectReleaseAndVolume(greeting: String) async throws {
+        guard origin == .release03 else { return }
+        let value = try await kubectl("get", "configmap/notes", "-o", "jsonpath={.data.greeting}")
+        try check(value == greeting, "the release's greeting is '\(value)'")
+        let data = try await kubectl("exec", "deployment/kept", "--", "/bin/busybox", "cat", "/kept/data")
+        try check(data == "written", "the pod reads '\(data)'")
     }
 
     /// Checks that the cluster is healthy, that the chart's pods run, and that the spec file asks for nothing more.

@@ -35,7 +35,7 @@ enum Setup {
     /// A mirror of Kubernetes 1.20, for the long tests.
     static let legacyMirror = environment["SLIPWAY_TEST_LEGACY_MIRROR"] ?? mirror
 
-    /// The program of Slipway's previous release, for the long tests.
+    /// The program of the earlier release whose clusters a suite takes over.
     static let previousProgram = environment["SLIPWAY_TEST_PREVIOUS_BINARY"]
 
     /// The archives with the images of the pod identity webhook and the Load Balancer Controller, as far as they are given.

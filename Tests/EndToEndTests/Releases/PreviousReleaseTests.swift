@@ -1,91 +1,26 @@
-import Foundation
 import TestSupport
 import TestTiers
 import Testing
 
-/// Takes over clusters from the previous release of Slipway, which `make test-long` builds.
+/// Takes over clusters from Slipway 0.3, which `make test-long` builds. They also have a Helm release and a volume.
 @Suite(
     "PreviousReleaseTests", .tier(.long), .serialized, .harness("previous"), .needsMachines,
     .enabled(if: Setup.previousProgram != nil, "$SLIPWAY_TEST_PREVIOUS_BINARY names no program"))
 struct PreviousReleaseTests {
-    private static let name = InheritedCluster.name
+    private static let providers = InheritedCluster.Provider.allCases
 
     @Test("the first update ends no pod and restarts what its preview names, and an old backup restores", arguments: providers)
     func firstUpdateEndsNoPod(_ provider: InheritedCluster.Provider) async throws {
-        try await with(provider, "update") { cluster, harness in
-            try await cluster.kubectl("create", "configmap", "before")
-            try await cluster.slipway(.previous, "backup", "cluster", Self.name).expect(0)
-            try await cluster.kubectl("create", "configmap", "after")
-            let (containers, password) = (try await cluster.containers(), try await cluster.password())
-            let starts = try await cluster.serviceStarts(.previous)
-            try check(containers.components(separatedBy: "containerd://").count == 3 && starts.count == 10, "\(containers)\n\(starts)")
-
-            let preview = try await cluster.slipway(.current, "update", "cluster", "-f", cluster.specFile).expect(0).output
-            harness.say(preview)
-            try await cluster.slipway(.current, "update", "cluster", "-f", cluster.specFile, "--yes").expect(0)
-            try await cluster.expectSettled()
-            let now = try await cluster.containers()
-            try check(now == containers, "the pods were\n\(containers)\nand are\n\(now)")
-            let restarted = try await cluster.serviceStarts(.current).filter { starts[$0.key] != $0.value }.keys
-            harness.say("restarted: \(restarted.map { "\($0.name) on \($0.machine)" }.sorted())")
-            for service in restarted {
-                let isNamed = preview.split(separator: "\n").contains { $0.contains(service.machine) && $0.contains(service.name) }
-                try check(isNamed, "the preview doesn't name the restart of \(service.name) on \(service.machine)")
-            }
-
-            try await cluster.slipway(.current, "restore", "cluster", Self.name, "--yes").expect(0)
-            try await cluster.expectSettled()
-            let names = try await cluster.kubectl("get", "configmaps", "-o", "name")
-            try check(names.contains("configmap/before") && !names.contains("configmap/after"), "the restored cluster has \(names)")
-            try check(try await cluster.password() == password, "the chart's password has changed")
-        }
+        try await TakeoverStories(origin: .release03, provider: provider).updateAndRestore()
     }
 
     @Test("a saved plan that was killed during its roll is finished", arguments: providers)
     func savedPlanIsFinished(_ provider: InheritedCluster.Provider) async throws {
-        try await with(provider, "plan") { cluster, _ in
-            let (worker, password) = (try await cluster.machines(.previous).worker, try await cluster.password())
-            try cluster.writeSpec(greeting: "second", movesWorker: true)
-            try await cluster.slipway(.previous, "plan", "cluster", "-f", cluster.specFile, "--reconcile", "--out", cluster.planFile)
-                .expect(0)
-            try await cluster.killDuringRoll("apply", cluster.planFile)
-
-            try await cluster.slipway(.current, "apply", cluster.planFile, "--yes").expect(0)
-            let workers = try await cluster.machines(.current).filter { $0.role == "worker" }.map(\.name)
-            try check(workers.count == 1 && workers != [worker.name], "the workers are \(workers)")
-            try await cluster.expectSettled()
-            let values = try await cluster.kubectl("get", "serviceaccount/shop", "-o", "jsonpath={.metadata.annotations.values}")
-            try check(values == "second file chart", "the chart's values are: \(values)")
-            try check(try await cluster.password() == password, "the chart's password has changed")
-        }
+        try await TakeoverStories(origin: .release03, provider: provider).finishSavedPlan()
     }
 
-    @Test("a rolling update that was killed is finished by the same command", arguments: providers)
-    func interruptedRollIsFinished(_ provider: InheritedCluster.Provider) async throws {
-        try await with(provider, "roll") { cluster, _ in
-            let (worker, starts) = (try await cluster.machines(.previous).worker, try await cluster.serviceStarts(.previous))
-            try await cluster.killDuringRoll("rolling-update", "cluster", Self.name, "--pool", "nodes", "--force")
-            // A local worker has a successor by now, and a host is changed in place.
-            let successor = try await cluster.machines(.previous).first { $0.role == "worker" && $0.name != worker.name }
-            try check((successor == nil) == (provider == .hosts), "the successor is \(successor?.name ?? "missing")")
-
-            try await cluster.slipway(.current, "rolling-update", "cluster", Self.name, "--pool", "nodes", "--force", "--yes").expect(0)
-            try await cluster.expectSettled()
-            let workers = try await cluster.machines(.current).filter { $0.role == "worker" }.map(\.name)
-            try check(workers == [(successor ?? worker).name], "the workers are \(workers)")
-            let kubelet = InheritedCluster.Service(machine: worker.name, name: "kubelet")
-            let now = try await cluster.serviceStarts(.current)
-            try check(now[kubelet] != starts[kubelet], "the old kubelet still runs")
-        }
-    }
-
-    private static let providers = InheritedCluster.Provider.allCases
-
-    private func with(
-        _ provider: InheritedCluster.Provider, _ story: String, _ body: (InheritedCluster, Harness) async throws -> Void
-    ) async throws {
-        try await withHarness("\(story)-\(provider)") { harness in
-            try await InheritedCluster.with(provider, harness) { try await body($0, harness) }
-        }
+    @Test("an apply -f that was killed is finished by the same command", arguments: providers)
+    func interruptedApplyIsFinished(_ provider: InheritedCluster.Provider) async throws {
+        try await TakeoverStories(origin: .release03, provider: provider).finishApply()
     }
 }
