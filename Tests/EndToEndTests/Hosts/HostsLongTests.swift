@@ -21,8 +21,9 @@ struct HostsLongTests {
                 try await traffic.deploy()
 
                 try await mock.cause(.reboot, .w1)
-                try await traffic.expectPodsReachEachOther(on: .w1, .w2)
                 try await cluster.expectHealthy(workers: Self.workers)
+                try await traffic.respread()
+                try await traffic.expectPodsReachEachOther(on: .w1, .w2)
 
                 try await expectRollWithoutFailure(traffic)
                 try await traffic.remove()

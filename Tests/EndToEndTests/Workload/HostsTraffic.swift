@@ -17,6 +17,13 @@ struct HostsTraffic: Sendable {
         try await cluster.kubectl("rollout", "status", "deployment/web", "--timeout=300s")
     }
 
+    /// Spreads the pods over the hosts again. A host that shuts down ends its pods, and their replacements stay on the other hosts.
+    func respread() async throws {
+        try await cluster.kubectl("delete", "deployment/web", "--cascade=foreground")
+        try await cluster.kubectl("apply", "-f", "-", input: server.manifest)
+        try await cluster.kubectl("rollout", "status", "deployment/web", "--timeout=300s")
+    }
+
     func remove() async throws { try await cluster.kubectl("delete", "-f", "-", input: server.manifest) }
 
     // MARK: Pod-to-pod traffic
