@@ -9,7 +9,7 @@ import Testing
 struct SecondReleaseTests {
     private static let providers = InheritedCluster.Provider.allCases
 
-    @Test("the first update ends no pod and restarts what its preview names, and an old backup restores", arguments: providers)
+    @Test("the first update ends no pod and restarts only kubelet, and an old backup restores", arguments: providers)
     func firstUpdateEndsNoPod(_ provider: InheritedCluster.Provider) async throws {
         try await TakeoverStories(origin: .release02, provider: provider).updateAndRestore()
     }

@@ -26,8 +26,10 @@ struct TakeoverStories {
             let restarted = try await cluster.serviceStarts(.current).filter { starts[$0.key] != $0.value }.keys
             harness.say("restarted: \(restarted.map { "\($0.name) on \($0.machine)" }.sorted())")
             for service in restarted {
-                let isNamed = preview.split(separator: "\n").contains { $0.contains(service.machine) && $0.contains(service.name) }
-                try check(isNamed, "the preview doesn't name the restart of \(service.name) on \(service.machine)")
+                // Only the machine can tell which files differ, so the preview names no service.
+                let isAnnounced = preview.split(separator: "\n").contains { $0.contains(service.machine) && $0.contains("restarting") }
+                try check(isAnnounced, "the preview announces no restart on \(service.machine)")
+                try check(service.name == "kubelet", "\(service.name) has restarted on \(service.machine), which the manual doesn't say")
             }
 
             try await cluster.slipway(.current, "restore", "cluster", Self.name, "--yes").expect(0)
