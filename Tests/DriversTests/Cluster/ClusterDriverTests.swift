@@ -98,6 +98,34 @@ import Testing
         #expect(try await driver.perform(step, in: scenario.harness.context) == .unchanged)
     }
 
+    /// A backup from before kubelet's last start has an older heartbeat, and kubelet sends the next one only after five minutes.
+    @Test(arguments: [true, false]) func restoredNodeIsAdmittedWhileItsLeaseIsRenewed(isRenewed: Bool) async throws {
+        let scenario = Scenario([ClusterDriverTests.registered()])
+        scenario.hosts.on("ActiveEnterTimestamp", says: "1767225660\n")
+        scenario.hosts.on("NRestarts", says: "Id=kubelet.service\nActiveState=active\nNRestarts=0\n")
+        scenario.hosts.on("journalctl", says: "")
+        scenario.hosts.on("ping -c 1 -W 2 10.244.21.1 ")
+        let reads = Mutex(0)
+        let driver = try scenario.driver { stubs in
+            stubs.get = { path in
+                guard path.contains("/kube-node-lease/") else {
+                    return ["status": ["conditions": [["type": "Ready", "lastHeartbeatTime": "2026-01-01T00:00:10Z"]]]]
+                }
+                reads.withLock { $0 += 1 }
+                let tens = isRenewed ? reads.withLock { $0 } : 1
+                return ["spec": ["renewTime": .string("2026-01-01T00:02:\(tens)0.123456Z")]]
+            }
+        }
+        #expect(try await driver.perform(step, in: scenario.harness.context) == .changed)
+        guard isRenewed else {
+            let error = await #expect(throws: SlipwayError.self) { try await driver.perform(step, in: scenario.harness.context) }
+            #expect(error?.cause.contains("no heartbeat") == true)
+            return
+        }
+        #expect(try await driver.perform(step, in: scenario.harness.context) == .unchanged)
+        #expect(reads.withLock { $0 } == 3, "the renewals must span one round of kubelet's status checks")
+    }
+
     @Test func startupTaintIsRemovedLast() async throws {
         let scenario = Scenario([ClusterDriverTests.registered()])
         scenario.hosts.on("ping -c 1 -W 2 10.244.21.1 ")

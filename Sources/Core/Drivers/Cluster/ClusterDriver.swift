@@ -2,7 +2,6 @@ import Bootstrap
 public import ClusterModel
 import Foundation
 public import Planning
-import Synchronization
 
 /// Performs the steps on nodes, and applies the objects that every cluster has.
 public struct ClusterDriver: Driver {
@@ -45,7 +44,6 @@ public struct ClusterDriver: Driver {
     /// The timeout for a kubelet to register its node. Kubelet registers only at startup, so it needs a restart if the Node object was
     /// deleted.
     private static let registrationTimeout: Duration = .seconds(20)
-    private static let heartbeatTimeout: Duration = .seconds(120)
 
     package init(
         api: APIConnection, machines: MachineLogin, cloud: (any Cloud)? = nil, runID: String = "run",
@@ -288,44 +286,6 @@ public struct ClusterDriver: Driver {
         guard let entry = state.machines[node.name], let version = state.version(of: entry) else { return }
         guard let script = KubeletStart.waitScript(for: node, version: version) else { return }
         _ = try? await machines.run(script, on: node.name, state: state, doing: "waiting for kubelet to start", timeout: .seconds(10))
-    }
-
-    private enum KubeletOutcome {
-        case reported
-        case crashing
-    }
-
-    /// Waits for the first heartbeat of a restarted kubelet, which may report not ready. Until then the node shows the old status.
-    /// Timestamps have whole seconds, and a heartbeat from the second of the start counts, because the next one takes minutes.
-    func waitForHeartbeat(of name: String, state: ClusterState, cluster: any ClusterAccess, context: StepContext) async throws {
-        @Sendable func lastHeartbeat() async throws -> Date? {
-            let node = try await cluster.get(path: "/api/v1/nodes/\(name)")
-            let conditions = node?["status"]?["conditions"]?.elements ?? []
-            let ready = conditions.first { $0["type"]?.text == "Ready" }
-            return ready?["lastHeartbeatTime"]?.text.flatMap { try? Date($0, strategy: .iso8601) }
-        }
-        guard try await lastHeartbeat() != nil else { return }
-
-        let readStartTime = HostScript(
-            .readKubeletStartTime, "date +%s --date \"$(systemctl show --value --property=ActiveEnterTimestamp kubelet)\"")
-        let answer = try await machines.run(readStartTime, on: name, state: state, doing: "reading kubelet's start time")
-        guard let start = Double(answer.text.trimmingCharacters(in: .whitespacesAndNewlines)) else { return }
-
-        let restarts = Mutex(ServiceStability([.kubelet]))
-        let script = ServiceStability([.kubelet]).script
-        let outcome = try await context.poll(every: .milliseconds(500), for: Self.heartbeatTimeout) { lines -> KubeletOutcome? in
-            if let heartbeat = try await lastHeartbeat(), heartbeat.timeIntervalSince1970 >= start {
-                return .reported
-            }
-            lines.report("waiting for kubelet's first heartbeat")
-            let output = try await machines.run(script, on: name, state: state, doing: "watching kubelet").text
-            let stability = restarts.withLock { $0.record(output) }
-            return stability == .crashing(.kubelet) ? .crashing : nil
-        }
-        guard outcome != .reported else { return }
-
-        let cause = outcome == .crashing ? "it keeps crashing" : "it has sent no heartbeat within \(Self.heartbeatTimeout)"
-        throw await machines.failure(of: .kubelet, on: name, state: state, doing: "waiting for kubelet to report", cause: cause)
     }
 
     /// Waits for Kubernetes to remove the taints that keep pods off a ready node. That takes some seconds for a node that has come back,
