@@ -20,6 +20,8 @@ struct InheritedCluster: Sendable {
 
     var planFile: String { "\(files.folder)/saved.plan" }
     var specFile: String { "\(files.folder)/cluster.yaml" }
+    /// Each story has its own, because a failed one leaves a cluster of the same name behind.
+    private var kubeconfig: String { "\(files.folder)/kubeconfig" }
 
     /// Creates the cluster with the previous release. After `body`, this release deletes it and must leave nothing behind.
     static func with(_ provider: Provider, from origin: Origin, _ harness: Harness, _ body: (InheritedCluster) async throws -> Void)
@@ -122,7 +124,7 @@ struct InheritedCluster: Sendable {
         _ release: Release, _ arguments: [String], meanwhile: (RunningProgram) async throws -> Void = { _ in }
     ) async throws -> ProgramResult {
         let program = release == .current ? harness.binary : try unwrap(Setup.previousProgram, "there is no previous release")
-        let environment = ["SLIPWAY_STATE": "\(files.folder)/store"]
+        let environment = ["SLIPWAY_STATE": "\(files.folder)/store", "KUBECONFIG": kubeconfig]
         let result =
             if let mock {
                 try await mock.run(at: .operatorNetwork, program, arguments, environment: environment, meanwhile: meanwhile)
@@ -147,7 +149,7 @@ struct InheritedCluster: Sendable {
 
     @discardableResult
     func kubectl(_ arguments: String...) async throws -> String {
-        let all = ["--context", Self.name, "--namespace", "shop"] + arguments
+        let all = ["--kubeconfig", kubeconfig, "--context", Self.name, "--namespace", "shop"] + arguments
         let result = if let mock { try await mock.run(at: .router, "kubectl", all) } else { try await harness.run("kubectl", all) }
         return try result.expect(0).output.trimmingCharacters(in: .whitespacesAndNewlines)
     }
