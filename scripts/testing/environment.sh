@@ -102,14 +102,32 @@ find_tools() {
   export SLIPWAY_BENCH_TERRAFORM_PLUGINS=${tool:+$tool/providers} SLIPWAY_TEST_TERRAFORM=tofu
 }
 
-# A run that was killed leaves the harness's folder behind, and the next suite removes it.
-snapshot_host() { "$root/scripts/testing/host-snapshot" | grep -v ' /var/lib/slipway-e2e$' >"$artifacts/host-before"; }
+# A suite that is stopped leaves its machines running. Each harness deletes those of dead runs as it opens, and this test does no more.
+delete_leftovers() { swift_test leftovers 30 "$shown_failures" --filter 'HostsClusterTests/hostIsLeftUnchanged'; }
+
+# Without the cleanup, the first suite would delete an earlier run's machines, and the comparison would blame this run for it.
+snapshot_host() {
+  local status=0
+  delete_leftovers || status=1
+  "$root/scripts/testing/host-snapshot" >"$artifacts/host-before" && return "$status"
+}
+
+# Prints how the host differs from its snapshot, and fails if it does. One link has a hundred sysctls, so it prints only the first lines
+# of each kind. Each mock removes what a killed predecessor has left.
+compare_host() {
+  local differences
+  "$root/scripts/testing/host-snapshot" >"$artifacts/host-after" || return 1
+  differences=$("$root/scripts/testing/host-snapshot" --compare "$artifacts/host-before" "$artifacts/host-after") && return
+  awk '/^gone .*slip(aws|hcloud|hosts|way-test-host)/ { next }
+    ++seen[$1 $2] <= 5 { print; differs = 1 }
+    END { exit differs }' <<<"$differences"
+}
 
 # The kernel removes things a little later than it is asked to, and programs of the crash matrix come and go.
 expect_same_host() {
   local differences end=$((SECONDS + 120))
-  while "$root/scripts/testing/host-snapshot" >"$artifacts/host-after"; do
-    differences=$("$root/scripts/testing/host-snapshot" --compare "$artifacts/host-before" "$artifacts/host-after") && say 'the host is as it was' && return
+  while :; do
+    differences=$(compare_host) && say 'the host is as it was' && return
     ((SECONDS < end)) || break
     sleep 1
   done

@@ -139,6 +139,28 @@ import Testing
         }
     }
 
+    /// A copy of the scripts for which the file `host` is the host's snapshot. As in a real harness, the first test deletes leftovers.
+    private static let sharedHost = #"""
+        cp -r "$ROOT/scripts" .
+        printf '#!/bin/sh\n[ $# = 0 ] && exec cat host\nexec "$ROOT/scripts/testing/host-snapshot" "$@"\n' >scripts/testing/host-snapshot
+        printf 'links: %s\n' eth0 slipaws0 slwf6a6a475 >host
+        . scripts/lib.sh; . scripts/testing/environment.sh; artifacts=$PWD
+        swift_test() { sed -i /slw/d host; }
+        snapshot_host; swift_test
+
+        """#
+
+    @Test func leftoversOfAKilledRunDontFailTheNextOne() async throws {
+        let run = try await run(Self.sharedHost + "sed -i /slipaws/d host; compare_host")
+        #expect(run.code == 0 && run.output.isEmpty, "\(run)")
+    }
+
+    @Test func hostComparisonShowsTheFirstDifferencesOfEachKind() async throws {
+        let run = try await run(Self.sharedHost + "{ echo 'links: slipaws1'; seq -f 'routes: %g' 100; } >host; compare_host")
+        let routes = (1...5).map { "new   routes: \($0)\n" }.joined()
+        #expect(run.code == 1 && run.output == "gone  links: eth0\nnew   links: slipaws1\n" + routes, "\(run)")
+    }
+
     @Test(.tier(.realTime)) func onlySilenceEndsTests() async throws {
         let run = try await run(
             #"""
