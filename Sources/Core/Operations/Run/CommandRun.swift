@@ -104,6 +104,9 @@ struct CommandRun {
         if !plan.isEmpty, let request = kind.rollRequest {
             try await open.note(request)
         }
+        if !plan.isEmpty, desired.spec.cloud.provider.traits.movesVolumes {
+            try await open.note(.movesVolumes(run.consents.movesVolumes == true))
+        }
         let state = try await session.known()
         if let change = kind.rollRecord(before: plan, in: state) {
             try await session.record(change)

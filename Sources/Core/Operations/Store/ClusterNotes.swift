@@ -18,6 +18,8 @@ struct ClusterNotes: Codable, Equatable, Sendable {
     var upgradeTarget: KubernetesVersion?
     /// The request of the last rolling update that changed something.
     var lastRoll: RollRequest?
+    /// True if the last command that changed something was allowed to move volumes.
+    var movesVolumes: Bool?
     /// Each application's number of ready pods before an unfinished change.
     var baseline: Baseline?
     /// The applications that `start` has to bring back. A stopped cluster can't be asked for them.

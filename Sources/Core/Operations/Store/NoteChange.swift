@@ -16,6 +16,7 @@ enum NoteChange: Sendable {
     case stateRebuilt(appliedSerial: Int, knowsAppliedSpec: Bool)
     case upgradeTarget(KubernetesVersion?)
     case rollRequested(RollRequest?)
+    case movesVolumes(Bool)
     case baseline(Baseline?)
     /// A stop that is resumed no longer sees the applications that it has already taken down.
     case stopping(running: Set<Application>, isResumed: Bool)
@@ -52,6 +53,7 @@ extension ClusterNotes {
             if !knowsAppliedSpec { appliedSpec = nil }
         case .upgradeTarget(let release): upgradeTarget = release
         case .rollRequested(let request): lastRoll = request
+        case .movesVolumes(let isAllowed): movesVolumes = isAllowed ? true : nil
         case .baseline(let new): baseline = new
         case .stopping(let running, let isResumed):
             let all = running.union(isResumed ? stoppedApplications ?? [] : [])

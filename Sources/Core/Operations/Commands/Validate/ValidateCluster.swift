@@ -70,7 +70,8 @@ public struct ValidateCluster: Sendable {
                 report = report.adding([try await baseline.condition(among: pods, state: state, cluster: cluster, now: context.run.now())])
             }
             let work = UnfinishedWork(
-                state, isRotating: known?.rotation != nil, upgradeTarget: notes.upgradeTarget, lastRoll: notes.lastRoll)
+                state, isRotating: known?.rotation != nil, upgradeTarget: notes.upgradeTarget, lastRoll: notes.lastRoll,
+                movesVolumes: notes.movesVolumes == true)
             let history = try await self.history(of: state, work: work)
             report.warnings =
                 HealthWarnings(
@@ -95,7 +96,7 @@ public struct ValidateCluster: Sendable {
                 if let unfinished {
                     let isSavedPlan = unfinished.kind == CommandKind.apply(planDigest: nil).name
                     let isFromFile = unfinished.command == "apply" && !isSavedPlan
-                    let next: Advice? = isFromFile ? "\(slipway: "reconcile cluster \(name) --yes")" : resume
+                    let next: Advice? = isFromFile ? work.commandFinishingReconcile : resume
                     report = report.after(unfinished: unfinished.command, isSavedPlan: isSavedPlan, resume: next)
                 }
                 if let resume { report = report.finishingRoll(with: resume) }

@@ -162,6 +162,28 @@ import Testing
         }
     }
 
+    @Test func validateRepeatsTheMoveButNoFlagThatLosesData() async throws {
+        try await withDatabase { harness in
+            var options = RollCluster.Options(consents: Consents(deletesEmptyDirData: true))
+            options.consents.movesVolumes = true
+            harness.events.watch { if $0.kind == .stepStarted, $0.action == .installContent { harness.interrupt.request() } }
+            _ = try? await ReconcileCluster(harness.context)("demo", spec: Self.replaced, options: options, yes: true) { _ in }
+
+            let later = Harness(folder: harness.folder, simulator: harness.simulator, store: "state", clock: harness.clock)
+            let remedies = try await ValidateCluster(later.context)("demo").warnings.filter { $0.name == .unfinished }.map(\.remedy.text)
+            #expect(remedies == ["finish it: slipway reconcile cluster demo --move-volumes --yes"])
+
+            options.consents.deletesEmptyDirData = false
+            _ = try await ReconcileCluster(later.context)("demo", options: options, yes: true) { _ in }
+            try expectDatabase(on: Self.new, later)
+
+            var labelled = try await later.state().desired
+            labelled.spec.pools[0].labels = ["tier": "db"]
+            try await later.update(labelled)
+            #expect(try await later.store.notes(of: try await later.state()).movesVolumes == nil)
+        }
+    }
+
     enum Accident: CaseIterable { case failure, interrupt, killThenRerun, killThenRevert }
 
     /// The promise itself: whatever happens at any change of the move, the database runs on a copy that has all of its writes.
