@@ -129,6 +129,24 @@ import Testing
         }
     }
 
+    @Test func loadingALostArchiveAgainIsReported() async throws {
+        try await Harness.withCluster { harness in
+            let web = try archive("web", "web:1", in: harness)
+            let images = ImageStore("demo", in: harness.store)
+            _ = try await load([web], harness)
+            try await images.removeAll()
+            _ = try await load([web], harness, yes: false)
+            #expect(try await !images.isIntact(web.file.sha256))
+            _ = try await load([web], harness)
+            #expect(try await images.isIntact(web.file.sha256))
+            _ = try await load([web], harness)
+
+            let loss = "the archive of docker.io/library/web:1 was missing or damaged; "
+            let reports = harness.events.all.map(\.message).filter { $0.hasPrefix(loss) }
+            #expect(reports == [loss + "--yes stores it again", loss + "it is stored again"])
+        }
+    }
+
     /// A lost or altered part is detected before any machine is created.
     @Test func damagedArchiveIsReported() async throws {
         try await Harness.withCluster { harness in

@@ -23,7 +23,7 @@ struct ImageStore: Sendable {
     /// Saves the archive, unless the store already has an intact copy.
     /// - Throws: `.failed` if the file changes while it is read. The spec must not refer to it then.
     func save(_ archive: AssetFile) async throws {
-        guard try await read(archive.sha256, { _ in }) == nil else { return }
+        guard try await !isIntact(archive.sha256) else { return }
         let file = try FileHandle(forReadingFrom: URL(filePath: archive.path))
         defer { try? file.close() }
         var hash = SHA256()
@@ -40,6 +40,9 @@ struct ImageStore: Sendable {
         }
         try await files.write(part(archive.sha256, index), [])
     }
+
+    /// Returns whether the whole archive is there and matches its digest.
+    func isIntact(_ digest: String) async throws -> Bool { try await read(digest, { _ in }) != nil }
 
     /// Reads the archive into a temporary file. Returns nil if the archive is missing or incomplete.
     func open(_ digest: String) async throws -> (file: TemporaryFile, size: Int)? {

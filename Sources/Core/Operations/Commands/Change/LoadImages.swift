@@ -35,9 +35,7 @@ public struct LoadImages: Sendable {
         // Hold one lock throughout: other commands would remove an archive that no spec lists yet.
         return try await context.locked(name, "load images into") { session in
             let imageStore = ImageStore(name, in: context.store)
-            if yes {
-                for archive in archives { try await imageStore.save(archive.file) }
-            }
+            try await save(archives.map(\.file), in: imageStore, listed: try await session.known().desired.spec.images ?? [], yes: yes)
             let earlier = (try await session.known().desired.spec.images ?? []).filter(isEarlier).map(\.name).joined(separator: ", ")
             func removeUnlistedArchives() async throws {
                 guard yes else { return }
@@ -59,6 +57,20 @@ public struct LoadImages: Sendable {
                 if await session.state?.desired == before { try? await removeUnlistedArchives() }
                 throw error
             }
+        }
+    }
+
+    /// Saves the archives. Replacing a lost one changes neither the spec nor a machine, so the plan can't show it.
+    private func save(_ files: [AssetFile], in imageStore: ImageStore, listed: [ImageSpec], yes: Bool) async throws {
+        for file in files {
+            let names = listed.filter { $0.sha256 == file.sha256 }.map(\.name).joined(separator: ", ")
+            if !names.isEmpty, try await imageStore.isIntact(file.sha256) { continue }
+            if yes {
+                try await imageStore.save(file)
+            }
+            guard !names.isEmpty else { continue }
+            let outcome = yes ? "it is stored again" : "--yes stores it again"
+            context.say("the archive of \(names) was missing or damaged; \(outcome)")
         }
     }
 }
