@@ -204,6 +204,26 @@ import Testing
         }
     }
 
+    /// A stopped process stands in for one that hangs in its handler of SIGTERM.
+    @Test func hungConnectionEndsWithThePass() async throws {
+        try await Machines.with { machines in
+            try await machines.run(machines.destination.prepareDestination.text, in: machines.top)
+            let listeners = "'^socat .*bind=\(machines.address),'"
+            let sender = """
+                read -r identity; echo "$identity" | base64 -d >own
+                peer=OPENSSL:\(machines.address):\(VolumeCopyScripts.port),verify=0,retry=600,interval=0.1,cert=own
+                socat -u "$peer" CREATE:greeting </dev/null >/dev/null 2>&1 &
+                while [ ! -s greeting ] && kill -0 $!; do sleep 0.01; done
+                pkill -STOP --count -f \(listeners) >&2
+                echo direct
+                """
+            let result = try await machines.connect(sender)
+            let left = try await machines.run("pkill -KILL --count -f \(listeners) || :", in: machines.top)
+            #expect(result.status == 0 && result.errors == "2\n", "\(result.errors)")
+            #expect(left == "0\n")
+        }
+    }
+
     @Test func reportOfAHostileWorkerCannotOverflow() {
         let report = VolumeCopyScripts.Report("room 9223372036854775807\nreusable 9223372036854775807\nbytes -5\nrsync\n")
         #expect(report.room + report.reusable > 0 && report.bytes == 0 && !report.hasRsync)

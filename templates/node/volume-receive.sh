@@ -10,9 +10,10 @@ mkdir -p "$work"
 exec 5>"$work/running"
 flock --wait 60 5
 listener=
-# Waits for the listener, because the next pass needs its port.
+# Waits for the listener, because the next pass needs its port. It is stopped first, so that it starts no more children.
+# If socat gets SIGTERM while it closes a TLS connection, it can spin forever.
 stop_listening() {
-    [ -z "$listener" ] || { pkill -P "$listener"; kill -KILL "$listener"; wait "$listener"; } 2>/dev/null || :
+    [ -z "$listener" ] || { kill -STOP "$listener"; pkill -KILL -P "$listener"; kill -KILL "$listener"; wait "$listener"; } 2>/dev/null || :
     listener=
 }
 trap 'stop_listening; rm -r "$work"' EXIT
