@@ -17,13 +17,15 @@ import Testing
         try program("podman", "exit 125")
     }
 
+    private var environment: [String: String] { ["PATH": "\(folder.path)/bin:/usr/bin:/bin"] }
+
     private func program(_ name: String, _ text: String) throws {
         try folder.write("#!/bin/sh\n\(text)\n", to: "bin/\(name)")
         try ExecutableFile.finish("\(folder.path)/bin/\(name)")
     }
 
     private func with<Result: Sendable>(_ name: String, _ body: (SavedImages) throws -> Result) async throws -> Result {
-        try await SavedImages.with(["\(folder.path)/\(name)"], path: "\(folder.path)/bin:/usr/bin:/bin") { archives in
+        try await SavedImages.with(["\(folder.path)/\(name)"], environment: environment) { archives in
             try body(try #require(archives.first))
         }
     }
@@ -37,8 +39,20 @@ import Testing
     }
 
     @Test func endlessDeviceIsRefusedBeforeItIsCopied() async throws {
-        let error = await failure { try await SavedImages.with(["/dev/zero"], path: "\(folder.path)/bin:/usr/bin:/bin") { _ in } }
+        let error = await failure { try await SavedImages.with(["/dev/zero"], environment: environment) { _ in } }
         #expect(error?.code == .usage && error?.cause == "the file is not a docker save archive")
+    }
+
+    @Test func dockerGetsTheUsersDaemonAndNoSecrets() async throws {
+        try program("docker", "env >'\(folder.path)/variables'; exec cat '\(folder.path)/web.tar'")
+        let settings = ["DOCKER_HOST": "unix:///own.sock", "HOME": "/home/user", "XDG_RUNTIME_DIR": "/run/user/7", "CONTAINER_HOST": "own"]
+        let secrets = ["SLIPWAY_PASSPHRASE": "planted", "AWS_SECRET_ACCESS_KEY": "planted", "HCLOUD_TOKEN": "planted"]
+        let all = environment.merging(settings) { $1 }.merging(secrets) { $1 }
+        try await SavedImages.with(["web:1"], environment: all) { _ in }
+
+        let variables = String(decoding: try #require(folder.bytes("variables")), as: UTF8.self)
+        for (name, value) in settings { #expect(variables.contains("\(name)=\(value)\n")) }
+        #expect(!variables.contains("planted"))
     }
 
     @Test func namesAreReadFromTheArchive() async throws { try await expectArchive("web.tar") }
@@ -58,7 +72,7 @@ import Testing
     @Test func missingDecompressorIsReported() async throws {
         try folder.write([0x28, 0xB5, 0x2F, 0xFD, 0, 0], to: "web.tar.zst")
         let error = await failure {
-            try await SavedImages.with(["\(folder.path)/web.tar.zst"], path: "\(folder.path)/bin") { _ in }
+            try await SavedImages.with(["\(folder.path)/web.tar.zst"], environment: ["PATH": "\(folder.path)/bin"]) { _ in }
         }
         #expect(error?.code == .usage && error?.hint == "unpack it, or install zstd", "\(error.map { "\($0)" } ?? "")")
     }

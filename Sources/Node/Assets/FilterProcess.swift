@@ -1,4 +1,3 @@
-import Foundation
 import HostFiles
 import Subprocess
 import SystemPackage
@@ -13,13 +12,24 @@ struct FilterProcess: Sendable {
         case failed(String)
     }
 
-    /// The search path in `PATH` format, or nil to inherit this process's.
-    var path: String?
+    /// The variables that select the user's Docker daemon or Podman storage. Others may hold secrets, or change how tar and gzip work.
+    private static let inheritedNames: Set<String> = ["PATH", "HOME", "TMPDIR", "SSH_AUTH_SOCK"]
+    private static let inheritedPrefixes = ["DOCKER_", "CONTAINER_", "CONTAINERS_", "XDG_"]
+
+    private let environment: Environment
+
+    init(environment: [String: String]) {
+        var variables: [Environment.Key: String] = ["PATH": "/usr/bin:/bin"]
+        for (name, value) in environment {
+            guard Self.inheritedNames.contains(name) || Self.inheritedPrefixes.contains(where: { name.hasPrefix($0) }) else { continue }
+            variables[Environment.Key(stringLiteral: name)] = value
+        }
+        self.environment = .custom(variables)
+    }
 
     func run(_ program: String, _ arguments: [String], from input: Descriptor, into output: Descriptor) async throws -> Outcome {
         // The descriptors are passed by number, so they must stay open during the call.
         defer { withExtendedLifetime((input, output)) {} }
-        let environment = Environment.custom(["PATH": path ?? ProcessInfo.processInfo.environment["PATH"] ?? "/usr/bin:/bin"])
         do {
             let result = try await Subprocess.run(
                 .name(program), arguments: Arguments(arguments), environment: environment,

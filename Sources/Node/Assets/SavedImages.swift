@@ -11,12 +11,12 @@ public struct SavedImages: Sendable {
 
     /// Calls `body` with an archive for each name, which is a file or an image in the local docker or podman. The files are valid until
     /// `body` returns. Temporary files are never left behind, even after a crash.
-    /// - Parameter path: The search path in `PATH` format, or nil to inherit this process's.
+    /// - Parameter environment: The variables that find docker or podman, or nil for this process's.
     /// - Throws: `.notFound` if a name is neither a file nor an image, or `.usage` if a file isn't an image archive.
     public static func with<Result: Sendable>(
-        _ names: [String], path: String? = nil, _ body: ([SavedImages]) async throws -> Result
+        _ names: [String], environment: [String: String]? = nil, _ body: ([SavedImages]) async throws -> Result
     ) async throws -> Result {
-        let search = Search(filter: FilterProcess(path: path))
+        let search = Search(filter: FilterProcess(environment: environment ?? ProcessInfo.processInfo.environment))
         var archives: [SavedImages] = []
         do {
             for name in names { archives.append(try await search.find(name)) }
