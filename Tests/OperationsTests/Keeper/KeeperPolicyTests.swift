@@ -42,6 +42,21 @@ import Testing
         harness.simulator.machine(machine) { ($0.services[.etcd], $0.services[.apiserver]) = (.failed, .failed) }
     }
 
+    @Test func adviceToGiveUpAVolumeReplacesItsMachine() async throws {
+        try await withKeeper { harness, keeper async throws in
+            harness.simulator.network(try await harness.uid) { $0.addVolume("data", on: Harness.worker) }
+            harness.freeze(Harness.worker)
+            _ = try await harness.watch(keeper, for: 900)
+            let command = "slipway rolling-update cluster demo --machine \(Harness.worker) --yes --delete-volumes"
+            #expect(keeper.status.detail.contains(command), "\(keeper.status.detail)")
+
+            let options = RollCluster.Options(selection: .machine(Harness.worker), consents: Consents(deletesVolumes: true))
+            _ = try await RollCluster(harness.context)("demo", options: options, yes: true) { _ in }
+            #expect(try await harness.state().machines[Harness.worker] == nil)
+            #expect(try await harness.watch(keeper, for: 120) == .watching, "\(keeper.status.detail)")
+        }
+    }
+
     // MARK: Control plane
 
     @Test(arguments: [KeeperObservation.Condition.gone, .hung, .stopped])

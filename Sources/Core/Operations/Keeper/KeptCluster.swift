@@ -301,6 +301,10 @@ final class KeptCluster: Sendable {
             losing = planned.machinesWithLosses
             return planned
         }
+        // Unlike a machine that is gone, a running one is only replaced if a command names it.
+        if repair.kind == .hung, let machine = repair.machines.first {
+            run.manualCommand = "rolling-update cluster \(name) --machine \(machine) --yes"
+        }
         // A refused repair leaves no event, and no machine names in the history.
         run.announce = { stage in
             let plan = stage.planned.plan

@@ -32,10 +32,12 @@ struct PlanRun {
     var needsImages = true
     var savedPlan: PlanFile?
     var amendment: Amendment?
+    /// The command with which a user does this run's work, if its kind doesn't determine that.
+    var manualCommand: ShellCommand?
 
     /// Returns the command that accepts the flags which allow losses, or nil if this one accepts them itself.
     func commandAcceptingLosses(on cluster: String) -> ShellCommand? {
-        savedPlan?.planCommand ?? command.commandAcceptingLosses(on: cluster)
+        savedPlan?.planCommand ?? manualCommand ?? command.commandAcceptingLosses(on: cluster)
     }
 }
 
