@@ -198,14 +198,18 @@ package struct Observer: Sendable {
     private func names(_ cloud: CloudObservation, state: ClusterState) async -> APIHealth? {
         guard workload == .health, let server = state.desired.spec.dnsAddress else { return nil }
         let running = cloud.machines.filter { $0.status == .running && $0.isSilent != true && state.machines[$0.name]?.address != nil }
-        let machine = running.first { $0.role == .worker } ?? running.first { $0.role == .controlPlane }
-        guard let machine else { return nil }
-        do {
-            let answer = try await login.attempt(DNSProbe.script(server), on: machine.name, state: state, timeout: timeout)
-            return DNSProbe.health(from: answer.text, errors: answer.errorText, expected: state.desired.spec.network.apiServiceAddress)
-        } catch {
-            return APIHealth(status: .unreachable, details: [SlipwayError(wrapping: error, doing: "asking for a name").cause])
+        var failure: APIHealth?
+        // A failed login says nothing about DNS, so a control plane machine stands in for the worker.
+        for role in [MachineRole.worker, .controlPlane] {
+            guard let machine = running.first(where: { $0.role == role }) else { continue }
+            do {
+                let answer = try await login.attempt(DNSProbe.script(server), on: machine.name, state: state, timeout: timeout)
+                return DNSProbe.health(from: answer.text, errors: answer.errorText, expected: state.desired.spec.network.apiServiceAddress)
+            } catch {
+                failure = APIHealth(status: .unreachable, details: [SlipwayError(wrapping: error, doing: "asking for a name").cause])
+            }
         }
+        return failure
     }
 
     private func workload(_ access: any ClusterAccess) async throws -> ClusterObservation.Workload? {

@@ -63,6 +63,16 @@ import Testing
         }
     }
 
+    @Test(arguments: [true, false]) func controlPlaneChecksDNSIfTheWorkerRefusesLogins(isBroken: Bool) async throws {
+        try await Self.created.copy { harness in
+            harness.simulator.machine(Harness.worker) { $0.hangs = true }
+            harness.simulator.machine(Harness.controlPlaneNode) { $0.faults = isBroken ? [.staleDNS] : nil }
+            let report = try await ValidateCluster(harness.context)("demo")
+            let lookups = report.conditions.flatMap(\.problems).filter { $0.cause.hasPrefix("no name can be looked up") }
+            #expect(!report.isHealthy && lookups.count == (isBroken ? 1 : 0), "\(report)")
+        }
+    }
+
     @Test func editExplainsAFailureAndTheResetEndsOnlyOnceDNSWorks() async throws {
         try await Self.created.copy { harness in
             try await changeSelector(harness)
