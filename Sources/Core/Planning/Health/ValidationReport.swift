@@ -181,14 +181,16 @@ extension ValidationReport {
 
     /// Returns the report with the advice to finish an interrupted roll ahead of each remedy that would undo it. An update deletes the new
     /// machines and keeps the old ones, and uncordoning lets pods return to a machine that is being drained.
-    public func finishingRoll(with command: Advice) -> ValidationReport {
+    /// - Parameter movesVolumes: Whether the roll moves volumes. A pod that it has stopped may wait for the rest of its move.
+    public func finishingRoll(with command: Advice, movesVolumes: Bool) -> ValidationReport {
         let finish = command.updatingCommands { $0.isPreparation = true }
         func undoes(_ other: Advice.Command) -> Bool {
             ["update", "rolling-update"].contains { other.runs(slipway: "\($0) cluster \(cluster) --yes") }
                 && other.words != command.commands.first?.words
         }
-        return replacingRemedies { _, problem in
-            guard problem.kind == .cordonedNode || problem.remedy.commands.contains(where: undoes) else { return problem.remedy }
+        return replacingRemedies { condition, problem in
+            let awaitsRoll = problem.kind == .cordonedNode || (movesVolumes && condition == .applications)
+            guard awaitsRoll || problem.remedy.commands.contains(where: undoes) else { return problem.remedy }
             return "finish the rolling update first: \(finish); if the problem remains, \(problem.remedy)"
         }
     }

@@ -99,7 +99,7 @@ public struct ValidateCluster: Sendable {
                     let next: Advice? = isFromFile ? work.commandFinishingReconcile : resume
                     report = report.after(unfinished: unfinished.command, isSavedPlan: isSavedPlan, resume: next)
                 }
-                if let resume { report = report.finishingRoll(with: resume) }
+                if let resume { report = report.finishingRoll(with: resume, movesVolumes: notes.movesVolumes == true) }
             }
             report = report.with(keeper, isExpected: state.desired.spec.keeper != nil, now: asked)
             report = report.withAutoscaler(of: state, keeper: keeper)

@@ -184,6 +184,15 @@ import Testing
         }
     }
 
+    @Test(arguments: [true, false]) func stoppedPodWaitsForTheRestOfItsMove(movesVolumes: Bool) {
+        let problem = ValidationReport.Problem(Address(.cluster, "demo"), "db has no ready pod", "fix the pods")
+        let condition = ValidationReport.Condition(name: .applications, summary: "", problems: [problem])
+        let report = ValidationReport(cluster: "demo", isHealthy: false, conditions: [condition])
+            .finishingRoll(with: "resume", movesVolumes: movesVolumes)
+        let lead = movesVolumes ? "finish the rolling update first: resume; if the problem remains, " : ""
+        #expect(report.conditions[0].problems[0].remedy.text == lead + "fix the pods")
+    }
+
     enum Accident: CaseIterable { case failure, interrupt, killThenRerun, killThenRevert }
 
     /// The promise itself: whatever happens at any change of the move, the database runs on a copy that has all of its writes.
