@@ -83,7 +83,9 @@ import Testing
             let labels = #"{"slipway.dev/cluster-uid": "\#(uid)"}"#
             try await subject.mock.call("POST", "/volumes", #"{"name": "data", "size": 10, "location": "fsn1", "labels": \#(labels)}"#)
             let deletion = "delete cluster demo --cloud hetzner --uid \(uid) --delete-volumes --yes"
+            try await subject.own.run("backup cluster demo")
             #expect(try await subject.own.run("delete cluster demo --yes").contains(deletion))
+            #expect(try await subject.own.run("delete cluster demo --delete-backups --delete-volumes --yes").contains(deletion))
             #expect(try await subject.resources() == ["volumes/data"])
             try await subject.own.run(deletion)
             #expect(try await subject.resources() == [])

@@ -126,6 +126,11 @@ extension Planner {
         }
     }
 
+    /// Returns the command that deletes the volumes of a cluster that is deleted already.
+    public static func deletion(ofKeptVolumesOf cluster: ClusterIdentity, at provider: CloudProvider) -> Advice {
+        "\(slipway: "delete cluster \(cluster.name) --cloud \(provider.rawValue) --uid \(cluster.uid) --delete-volumes --yes")"
+    }
+
     /// Returns warnings about the volumes that are kept.
     private static func volumeWarnings(
         on volumes: [VolumeRecord], of cluster: ClusterIdentity, at provider: CloudProvider, deletingVolumes: Bool
@@ -137,11 +142,9 @@ extension Planner {
         var warnings: [Advice] = []
         if !kept.isEmpty {
             let place = kept.first?.folder.map { "in \($0)" } ?? "and are still billed"
-            let later: ShellCommand =
-                "delete cluster \(cluster.name) --cloud \(provider.rawValue) --uid \(cluster.uid) --delete-volumes --yes"
             warnings.append(
                 "volumes are kept with their data, \(place), unless you pass --delete-volumes: \(list(kept)); "
-                    + "to delete them later: \(slipway: later)")
+                    + "to delete them later: \(deletion(ofKeptVolumesOf: cluster, at: provider))")
         }
         if !others.isEmpty {
             warnings.append(

@@ -45,7 +45,11 @@ public struct DeleteCluster: Sendable {
                         }
                     if yes, let objection { throw objection }
                 } catch var error as SlipwayError where error.code == .notFound {
-                    if deletingBackups, let result = try await removeBackups(ofDeleted: name, uid: uid, yes: yes) { return result }
+                    if deletingBackups,
+                        let result = try await removeBackups(ofDeleted: name, uid: uid, withVolumes: deletingVolumes, yes: yes)
+                    {
+                        return result
+                    }
                     let known = (try? await context.store.clusters()) ?? []
                     if let correction = await MissingCluster(name: name, context: context).correction(among: known) {
                         error.hint = "\(correction)\(error.hint, after: " If not, ")"
@@ -138,15 +142,23 @@ public struct DeleteCluster: Sendable {
     }
 
     /// Removes the backups that an earlier delete kept.
+    /// - Parameter withVolumes: whether the user also wants to delete volumes, which a name alone doesn't identify.
     /// - Returns: nil if there are none.
-    private func removeBackups(ofDeleted name: String, uid: String?, yes: Bool) async throws -> OperationResult? {
+    private func removeBackups(ofDeleted name: String, uid: String?, withVolumes: Bool, yes: Bool) async throws -> OperationResult? {
         let backupStore = BackupStore(name, in: context.store)
         let records = try await backupStore.records(uid: uid)
         guard let cluster = records.last?.cluster else { return nil }
+        var volumeDeletions: [String: Advice] = [:]
         // The search may have used the wrong cloud, and the backups may be the only way to recover the cluster.
         for record in records {
             let cloud = try context.infrastructure(record.desired.spec.place).cloud
             guard try await !cloud.clusters().contains(where: { $0.identity == record.cluster }) else { return nil }
+            if withVolumes, try await cloud.volumeService?.volumes(record.cluster).contains(where: \.isOwned) == true {
+                volumeDeletions[record.cluster.uid] = Planner.deletion(ofKeptVolumesOf: record.cluster, at: cloud.provider)
+            }
+        }
+        for (_, deletion) in volumeDeletions.sorted(by: { $0.key < $1.key }) {
+            context.say("warning: the volumes of a deleted cluster stay unless you give its uid: \(deletion)")
         }
         let ids = records.map(\.id).joined(separator: ", ")
         if yes {
