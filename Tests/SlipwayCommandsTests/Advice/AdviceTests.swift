@@ -307,6 +307,7 @@ import Testing
         "it is the last resort for a webhook, which EvidenceTests also deletes": ["or delete its configuration with kubectl"],
         "it needs a real API server, and the histories of RigTests follow it": ["remove its custom resources"],
         "AWSCommandTests follows it": [#"--machine \(notice.machine) --yes"#],
+        "KeeperPolicyTests follows it": [#"manualCommand = "rolling-update cluster"#],
         "HetznerCommandTests follows it": ["--delete-volumes --yes"],
         "DeadHostTests follows it": [", so then restore it from", "your hands: slipway rotate cluster"],
         "it is a precaution, and DeadHostTests rotates the keys of such a cluster": [
