@@ -48,16 +48,40 @@ die() {
 
 declare -A job_pid=() job_log=() job_began=()
 
-# start_job NAME LOG COMMAND...: in a session of its own, so that all of it can be ended.
-start_job() {
+# spawn_job NAME LOG COMMAND...: in a session of its own, so that all of it can be ended.
+# The job saves its exit status in LOG.status. Bash forgets the status once another child gets the same process ID, and the machines of a
+# test use up all IDs within minutes.
+spawn_job() {
   local name=$1 log=$2
   shift 2
   mkdir -p "$(dirname "$log")"
-  say "$name: started, output in ${log#"$root"/}"
-  setsid "$@" >"$log" 2>&1 </dev/null &
+  rm -f "$log.status"
+  : >"$log"
+  # shellcheck disable=SC2016 # a script for another shell
+  setsid bash -c 'trap : TERM; "$@"; status=$?; echo "$status" >"$0"; exit "$status"' "$log.status" "$@" >"$log" 2>&1 </dev/null &
   job_pid[$name]=$!
   job_log[$name]=$log
   job_began[$name]=$(now)
+}
+
+# start_job NAME LOG COMMAND...: spawns a job, and says where its output is.
+start_job() {
+  say "$1: started, output in ${2#"$root"/}"
+  spawn_job "$@"
+}
+
+is_job_running() { [[ ! -s ${job_log[$1]}.status ]] && kill -0 "${job_pid[$1]}" 2>/dev/null; }
+
+# Waits for a job, forgets it, and returns its status.
+reap_job() {
+  local saved=${job_log[$1]}.status status=0
+  if [[ -s $saved ]]; then
+    status=$(<"$saved")
+  else
+    wait "${job_pid[$1]}" || status=$?
+  fi
+  unset "job_pid[$1]"
+  return "$status"
 }
 
 # The last line of a log. In a build's log, the last one that counts steps: the compiler's remarks come in between.
@@ -69,15 +93,14 @@ progress() {
 
 # Waits for a job's end; says once a minute how far it is. Returns its status.
 await_job() {
-  local name=$1 pid=${job_pid[$1]} log=${job_log[$1]} status=0 next=$((SECONDS + 30))
-  while kill -0 "$pid" 2>/dev/null; do
+  local name=$1 log=${job_log[$1]} status=0 next=$((SECONDS + 30))
+  while is_job_running "$name"; do
     sleep 0.2
     ((SECONDS < next)) && continue
     next=$((SECONDS + 60))
     say "$name: $(progress "$log" | cut -c 1-55)"
   done
-  wait "$pid" || status=$?
-  unset "job_pid[$name]"
+  reap_job "$name" || status=$?
   if ((status == 0)); then
     say "$name: done after $(since "${job_began[$name]}") s"
   else
@@ -91,10 +114,7 @@ await_job() {
 stop_jobs() {
   local name
   for name in "${!job_pid[@]}"; do kill -TERM -- "-${job_pid[$name]}" 2>/dev/null || true; done
-  for name in "${!job_pid[@]}"; do
-    wait "${job_pid[$name]}" 2>/dev/null || true
-    unset "job_pid[$name]"
-  done
+  for name in "${!job_pid[@]}"; do reap_job "$name" 2>/dev/null || true; done
 }
 
 # on_exit COMMANDS: runs them when the script ends, also after SIGINT or SIGTERM. Further signals are ignored, because they would abort

@@ -56,28 +56,26 @@ slowest_tests() {
 start_tests() {
   local name=$1 minutes=$2
   shift 2
-  : >"$artifacts/$name.log"
   [[ $* != *parallelization-width* ]] || queued[$name]=1
   # Into a file, not a pipe: whatever outlives the tests cannot make this wait.
   # The tests' own program: `swift test` plans the build for twenty seconds before it starts it.
   # Threads choose their own niceness. The kernel divides the processors between sessions first, by the niceness of each.
-  # shellcheck disable=SC2016,SC2094 # a script for another shell; only the size of the log is read
-  setsid sh -c 'echo "$0" 2>/dev/null >/proc/self/autogroup; exec "$@"' "${niceness:-0}" \
+  # shellcheck disable=SC2016 # a script for another shell
+  spawn_job "$name" "$artifacts/$name.log" sh -c 'echo "$0" 2>/dev/null >/proc/self/autogroup; exec "$@"' "${niceness:-0}" \
     nice -n "${niceness:-0}" "$root/scripts/testing/end-if-silent" $((minutes * 60)) "$artifacts/$name.log" \
     bash -c 'TIMEFORMAT="processor seconds: %0U + %0S"; time "$0" "$@"' "${SLIPWAY_TEST_BINARY%/*}/slipwayPackageTests.xctest" \
-    --testing-library swift-testing --xunit-output "$artifacts/$name.xml" "${left_out[@]}" "$@" >"$artifacts/$name.log" 2>&1 </dev/null &
-  job_pid["$name"]=$!
+    --testing-library swift-testing --xunit-output "$artifacts/$name.xml" "${left_out[@]}" "$@"
 }
 
 # finish_tests NAME FILTER: waits for tests that were started; what passes FILTER (a pattern) of their output is shown as it
 # comes. Fails when a test does, when they hung, or when none ran and $may_be_empty isn't set.
 finish_tests() {
   local name=$1 filter=$2 log=$artifacts/$1.log report=$artifacts/$1.xml
-  local pid=${job_pid[$1]} status=0 all bad left line
-  tail --follow --lines=+1 --sleep-interval=0.5 --pid="$pid" "$log" |
+  local status=0 all bad left line follow=()
+  if is_job_running "$name"; then follow=(--follow --sleep-interval=0.5 --pid="${job_pid[$name]}"); fi
+  tail --lines=+1 "${follow[@]}" "$log" |
     awk -v filter="$filter" '$0 ~ filter && !/^[^ ]+ Test run | started[.]$|^processor seconds/ { print "           " $0; fflush() }'
-  wait "$pid" || status=$?
-  unset "job_pid[$name]"
+  reap_job "$name" || status=$?
 
   # Swift Testing's status when no test matches.
   [[ $status != 69 || -z ${may_be_empty:-} ]] || return 0

@@ -28,6 +28,22 @@ import Testing
         #expect(run.output == "✘ Test a() recorded an issue: changed:\nfirst\nthird\nfourth\nfifth\n", "\(run)")
     }
 
+    /// In its own PID namespace, the script can choose the ID of its next child.
+    @Test(.enabled(if: geteuid() == 0, "a namespace needs root"), arguments: [0, 3])
+    func jobKeepsItsStatusAfterItsProcessIDIsReused(status: Int) async throws {
+        let run = try await run(
+            #"""
+            unshare --pid --fork --mount-proc bash -c '
+              . "$ROOT/scripts/lib.sh"
+              start_job early early.log sh -c "exit \#(status)"
+              while kill -0 "${job_pid[early]}" 2>/dev/null; do sleep 0.01; done
+              echo $((job_pid[early] - 1)) >/proc/sys/kernel/ns_last_pid
+              /bin/true
+              await_job early'
+            """#)
+        #expect(run.code == status, "\(run)")
+    }
+
     @Test func hostCheckNamesAnotherArchitecture() async throws {
         let run = try await run(#"fake uname 'echo aarch64'; "$ROOT/scripts/prepare/host" demo"#)
         #expect(run.code == 1 && run.messages.contains("its processor is aarch64"), "\(run)")
