@@ -131,7 +131,6 @@ expect_same_host() {
     ((SECONDS < end)) || break
     sleep 1
   done
-  failures+=("the host is not as it was:"$'\n'"$(indent <<<"${differences:-}")")
-  failed=$((failed + 1))
+  record_failure "the host is not as it was:"$'\n'"$(indent <<<"${differences:-}")"
   return 1
 }

@@ -16,6 +16,12 @@ passed=0 failed=0 skipped=0
 # The runs whose tests wait for a turn. The runner counts that wait, so their durations mean nothing.
 declare -A queued=()
 
+# record_failure TEXT: counts a failure that belongs to no test. The summary shows the text, because CI keeps only that.
+record_failure() {
+  failures+=("$1")
+  failed=$((failed + 1))
+}
+
 # The numbers of a run from the runner's report: all, failed, skipped. What a test prints
 # cannot be taken for them, as it could in the log.
 count_report() {
@@ -71,7 +77,7 @@ start_tests() {
 # comes. Fails when a test does, when they hung, or when none ran and $may_be_empty isn't set.
 finish_tests() {
   local name=$1 filter=$2 log=$artifacts/$1.log report=$artifacts/$1.xml
-  local status=0 all bad left line follow=()
+  local status=0 all bad left line follow=() reason=''
   if is_job_running "$name"; then follow=(--follow --sleep-interval=0.5 --pid="${job_pid[$name]}"); fi
   tail --lines=+1 "${follow[@]}" "$log" |
     awk -v filter="$filter" '$0 ~ filter && !/^[^ ]+ Test run | started[.]$|^processor seconds/ { print "           " $0; fflush() }'
@@ -85,7 +91,8 @@ finish_tests() {
     read -r all bad left < <(count_report "$report")
   else
     read -r all bad left < <(count_log "$log")
-    say "$name: the runner ended without a report (status $status)"
+    reason="the runner ended without a report (status $status)"
+    say "$name: $reason"
     ((status)) || status=1
   fi
   line=$(grep -E '^[^ ]+ Test run with [0-9]+ tests? .*(passed|failed) after' "$log" | tail -n 1) || true
@@ -93,20 +100,21 @@ finish_tests() {
   if ((left > 0)); then
     grep -E '^[^ ]+ (Test|Suite) .* skipped' "$log" | indent || true
     if [[ ${CI:-} == true ]]; then
-      say "$name: nothing may be skipped here (CI=true)"
+      reason='nothing may be skipped here (CI=true)'
+      say "$name: $reason"
       status=1
     fi
   fi
   if ((all == 0)); then
-    say "$name: no test ran"
+    reason='no test ran'
+    say "$name: $reason"
     status=1
   fi
-  # A failure that belongs to no test counts as one, so that the totals never look clean.
   if ((status && bad == 0)); then
-    failed=$((failed + 1))
-    ((all)) || tail -n 20 "$log" | indent
+    record_failure "$name: ${reason:-the runner exited with status $status}"$'\n'"$(tail -n 10 "$log" | cut -c 1-300 | indent)"
+  elif ((bad)); then
+    failures+=("$name:"$'\n'"$(first_issues "$log")")
   fi
-  if ((status || bad)); then failures+=("$name:"$'\n'"$(first_issues "$log")"); fi
   passed=$((passed + all - bad - left))
   failed=$((failed + bad))
   skipped=$((skipped + left))

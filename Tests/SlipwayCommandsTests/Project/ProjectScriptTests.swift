@@ -28,6 +28,19 @@ import Testing
         #expect(run.output == "✘ Test a() recorded an issue: changed:\nfirst\nthird\nfourth\nfifth\n", "\(run)")
     }
 
+    @Test func summaryExplainsARunnerThatFailsAfterItsTestsPassed() async throws {
+        let run = try await run(
+            #"""
+            fake slipwayPackageTests.xctest 'echo "<testcase name=a />" >"$4"; echo double free; exit 134'
+            SLIPWAY_TEST_BINARY=$PWD/bin/slipway artifacts=$PWD bash -c '
+              . "$ROOT/scripts/lib.sh"; . "$ROOT/scripts/testing/runner.sh"
+              swift_test matrix 1 "$shown_failures" >/dev/null
+              print_totals'
+            """#)
+        #expect(run.output.contains("matrix: the runner exited with status 134\n           double free\n"), "\(run)")
+        #expect(run.output.hasSuffix("1 passed, 1 failed, 0 skipped\n"), "\(run)")
+    }
+
     /// In its own PID namespace, the script can choose the ID of its next child.
     @Test(.enabled(if: geteuid() == 0, "a namespace needs root"), arguments: [0, 3])
     func jobKeepsItsStatusAfterItsProcessIDIsReused(status: Int) async throws {
