@@ -8,6 +8,8 @@ public struct OperationResult: Sendable {
     public var report: RunReport?
     /// Whether machines differ from the spec, even if the plan is empty. Only meaningful for a preview.
     public var differsFromSpec = false
+    /// Whether `--yes` would repair something in the store, even if the plan is empty. Only meaningful for a preview.
+    public var repairsStore = false
     /// Whether the stored spec has changes that the command leaves to an update.
     public var leavesStoredChanges = false
     /// The machines that the command created, resized and deleted. Only the last stage's result has them.

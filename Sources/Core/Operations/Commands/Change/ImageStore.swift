@@ -21,9 +21,10 @@ struct ImageStore: Sendable {
     private func part(_ digest: String, _ index: Int) -> String { "\(cluster)/\(digest)/\(String(10000 + index).dropFirst()).part" }
 
     /// Saves the archive, unless the store already has an intact copy.
+    /// - Returns: whether it was written.
     /// - Throws: `.failed` if the file changes while it is read. The spec must not refer to it then.
-    func save(_ archive: AssetFile) async throws {
-        guard try await !isIntact(archive.sha256) else { return }
+    @discardableResult func save(_ archive: AssetFile) async throws -> Bool {
+        guard try await !isIntact(archive.sha256) else { return false }
         let file = try FileHandle(forReadingFrom: URL(filePath: archive.path))
         defer { try? file.close() }
         var hash = SHA256()
@@ -39,6 +40,7 @@ struct ImageStore: Sendable {
                 hint: "run the same command again once the file is no longer being written")
         }
         try await files.write(part(archive.sha256, index), [])
+        return true
     }
 
     /// Returns whether the whole archive is there and matches its digest.

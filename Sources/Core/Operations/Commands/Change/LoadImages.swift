@@ -35,8 +35,9 @@ public struct LoadImages: Sendable {
         // Hold one lock throughout: other commands would remove an archive that no spec lists yet.
         return try await context.locked(name, "load images into") { session in
             let imageStore = ImageStore(name, in: context.store)
-            try await save(archives.map(\.file), in: imageStore, listed: try await session.known().desired.spec.images ?? [], yes: yes)
-            let earlier = (try await session.known().desired.spec.images ?? []).filter(isEarlier).map(\.name).joined(separator: ", ")
+            let listed = try await session.known().desired.spec.images ?? []
+            let wasAnyLost = try await save(archives.map(\.file), in: imageStore, listed: listed, yes: yes)
+            let earlier = listed.filter(isEarlier).map(\.name).joined(separator: ", ")
             func removeUnlistedArchives() async throws {
                 guard yes else { return }
                 let state = try await session.known()
@@ -45,12 +46,13 @@ public struct LoadImages: Sendable {
             }
             let before = try await session.known().desired
             do {
-                let result = try await context.execute(run, in: session, yes: yes) { plan in
+                var result = try await context.execute(run, in: session, yes: yes) { plan in
                     var plan = plan
                     if !replacing, !earlier.isEmpty { plan.warnings.append("machines keep \(earlier), too; --replace drops other tags") }
                     preview(plan)
                 }.finalResult
                 try await removeUnlistedArchives()
+                result.repairsStore = wasAnyLost && !yes
                 return result
             } catch let error as SlipwayError where error.code == .refused {
                 // The review reads the archives, so they were saved first. A refused command leaves nothing behind.
@@ -61,16 +63,17 @@ public struct LoadImages: Sendable {
     }
 
     /// Saves the archives. Replacing a lost one changes neither the spec nor a machine, so the plan can't show it.
-    private func save(_ files: [AssetFile], in imageStore: ImageStore, listed: [ImageSpec], yes: Bool) async throws {
+    /// - Returns: whether the store had lost an archive that the spec lists.
+    private func save(_ files: [AssetFile], in imageStore: ImageStore, listed: [ImageSpec], yes: Bool) async throws -> Bool {
+        var wasAnyLost = false
         for file in files {
+            let wasMissing = try await yes ? imageStore.save(file) : !imageStore.isIntact(file.sha256)
             let names = listed.filter { $0.sha256 == file.sha256 }.map(\.name).joined(separator: ", ")
-            if !names.isEmpty, try await imageStore.isIntact(file.sha256) { continue }
-            if yes {
-                try await imageStore.save(file)
-            }
-            guard !names.isEmpty else { continue }
+            guard wasMissing, !names.isEmpty else { continue }
+            wasAnyLost = true
             let outcome = yes ? "it is stored again" : "--yes stores it again"
             context.say("the archive of \(names) was missing or damaged; \(outcome)")
         }
+        return wasAnyLost
     }
 }
