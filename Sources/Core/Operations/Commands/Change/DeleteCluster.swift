@@ -149,8 +149,9 @@ public struct DeleteCluster: Sendable {
         let records = try await backupStore.records(uid: uid)
         guard let cluster = records.last?.cluster else { return nil }
         var volumeDeletions: [String: Advice] = [:]
+        var searched: [ClusterIdentity: Set<CloudLocation>] = [:]
         // The search may have used the wrong cloud, and the backups may be the only way to recover the cluster.
-        for record in records {
+        for record in records where searched[record.cluster, default: []].insert(record.desired.spec.place).inserted {
             let cloud = try context.infrastructure(record.desired.spec.place).cloud
             guard try await !cloud.clusters().contains(where: { $0.identity == record.cluster }) else { return nil }
             if withVolumes, try await cloud.volumeService?.volumes(record.cluster).contains(where: \.isOwned) == true {
