@@ -22,16 +22,23 @@ def _swift_list(source, name):
     return re.findall(r'"([^"]+)"', body.group(1))
 
 
-def recipe():
+def local_recipe() -> tuple[str, list[str], dict[str, str], str]:
     source = host.read(f"{host.REPOSITORY}/Sources/Providers/LocalCloud/LocalImage.swift")
     release = re.search(r'static let release = "([^"]+)"', source).group(1)
-    packages = _swift_list(source, "packages") + MORE_PACKAGES
     files = {
         "/etc/ssh/sshd_config.d/slipway.conf": host.template("local/sshd.conf"),
         "/etc/systemd/journald.conf.d/slipway.conf": host.template("local/journald.conf"),
         "/etc/systemd/system.conf.d/slipway.conf": host.template("local/system.conf"),
         "/etc/systemd/system/slipway-local-setup.service": host.template("local/setup.service"),
         "/usr/lib/slipway/local-setup": host.template("local/setup.sh"),
+    }
+    return release, _swift_list(source, "packages"), files, host.template("local/image.sh")
+
+
+def recipe():
+    release, packages, files, script = local_recipe()
+    packages += MORE_PACKAGES
+    files |= {
         "/etc/cloud/cloud.cfg": host.read(f"{os.path.dirname(__file__)}/cloud.cfg"),
         # Spot instances ask their own loopback address for AWS' notice. A story that gives one listens there.
         "/etc/systemd/system/slipway-spot-notice.service.d/world.conf":
@@ -52,7 +59,6 @@ def recipe():
     # Its daemon only waits for an upgrade at shutdown, and no timer starts one here.
     files["/etc/systemd/system/unattended-upgrades.service"] = ""
     # Kubelet needs logind to delay a shutdown. Local machines mask it.
-    script = host.template("local/image.sh")
     assert " systemd-logind.service " in script, "the recipe no longer masks logind"
     # systemd-resolved links this file to one in /run, which doesn't exist until it starts.
     emptied = ': >"$root/etc/resolv.conf"\n'
@@ -61,11 +67,22 @@ def recipe():
     return release, packages, files, script.replace(" systemd-logind.service ", " ")
 
 
+def recipe_digest(release: str, packages: list[str], files: dict[str, str], script: str) -> str:
+    """The same digest as LocalImage.recipeDigest."""
+    parts = [release, ",".join(packages), script] + [part for item in files.items() for part in item]
+    return hashlib.sha256("\0".join(parts).encode()).hexdigest()[:16]
+
+
+def for_hosts(cache: str) -> str:
+    """The root folder of this release's local image, or else that of instances. The cache may also hold older releases' images."""
+    root = f"{cache}/images/{recipe_digest(*local_recipe())}/root"
+    return root if os.path.exists(root) else ensure(cache)
+
+
 def ensure(cache):
     """The image's root folder in the cache, made at first use (two minutes). Of several processes one makes it."""
     release, packages, files, script = recipe()
-    parts = [release, ",".join(packages), script] + [part for item in files.items() for part in item]
-    digest = hashlib.sha256("\0".join(parts).encode()).hexdigest()[:16]
+    digest = recipe_digest(release, packages, files, script)
     images = f"{cache}/aws-images"
     root = f"{images}/{digest}/root"
     if os.path.exists(root):
