@@ -112,6 +112,7 @@ finish_tests() {
   fi
   if ((status && bad == 0)); then
     record_failure "$name: ${reason:-the runner exited with status $status}"$'\n'"$(tail -n 10 "$log" | cut -c 1-300 | indent)"
+    ((all)) || tail -n 20 "$log" | indent
   elif ((bad)); then
     failures+=("$name:"$'\n'"$(first_issues "$log")")
   fi
