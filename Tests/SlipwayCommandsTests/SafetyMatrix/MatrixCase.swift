@@ -2,6 +2,7 @@ import ArgumentParser
 import ClusterModel
 import Foundation
 import SimulatedCloud
+import SpecFormat
 import TestSupport
 import Testing
 
@@ -238,6 +239,7 @@ struct MatrixCase: Sendable, CustomStringConvertible {
             if answer.messages.contains("systemctl poweroff") {
                 try await shell.simulator.stopMachine(ClusterIdentity(name: "demo", uid: try shell.uid), name: machine)
             }
+            try Self.editFile(asAdvisedIn: answer.messages)
             for command in advice { answer = await shell.run(command.map { $0 == "NAME" ? machine : $0 }) }
             let wasFollowed = answer.code == 0
             // A saved plan is out of date by now.
@@ -247,6 +249,15 @@ struct MatrixCase: Sendable, CustomStringConvertible {
             if [0, 66, 73].contains(answer.code), wasFollowed { return [] }
         }
         return situation.isLasting ? ["advice: none gets past the broken machine: \(followed) \(answer.messages.suffix(1000))"] : []
+    }
+
+    /// A user of `apply -f` is told to edit the file, where others are told to run `set`.
+    private static func editFile(asAdvisedIn messages: String) throws {
+        let text = messages.replacing(/\s+/, with: " ")
+        guard let edit = text.matches(of: /in (\S+), set spec\.(\S+) to (\S+), then run/).last else { return }
+        let path = String(edit.1)
+        let cluster = try SpecDecoder.decode(try String(contentsOfFile: path, encoding: .utf8), file: path).get().cluster
+        try SpecEdit.apply(["\(edit.2)=\(edit.3)"], to: cluster).write(toFile: path, atomically: true, encoding: .utf8)
     }
 
     /// Returns the first command in an error's hint that changes something and needs no further input. After a `set`, also returns the
