@@ -65,7 +65,7 @@ struct Preview: Sendable {
         } else if !isApplied, result.plan.hasWork {
             console.say("This was a preview. " + Self.nextStep(after: result, applying: next))
             if detailedExitCode { throw SilentExit.no }
-        } else if result.plan.editedManifests != nil || result.repairsStore, detailedExitCode {
+        } else if result.hasChangesWithoutSteps, detailedExitCode {
             throw SilentExit.no
         } else if result.differsFromSpec {
             try reportPendingWork(in: result.plan.cluster.name)

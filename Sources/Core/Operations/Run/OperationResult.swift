@@ -9,7 +9,9 @@ public struct OperationResult: Sendable {
     /// Whether machines differ from the spec, even if the plan is empty. Only meaningful for a preview.
     public var differsFromSpec = false
     /// Whether `--yes` would repair something in the store, even if the plan is empty. Only meaningful for a preview.
-    public var repairsStore = false
+    var repairsStore = false
+    /// Whether `--yes` would change something that no step of the plan shows.
+    public var hasChangesWithoutSteps: Bool { repairsStore || plan.editedManifests != nil }
     /// Whether the stored spec has changes that the command leaves to an update.
     public var leavesStoredChanges = false
     /// The machines that the command created, resized and deleted. Only the last stage's result has them.

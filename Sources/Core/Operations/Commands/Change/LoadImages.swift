@@ -67,8 +67,9 @@ public struct LoadImages: Sendable {
     private func save(_ files: [AssetFile], in imageStore: ImageStore, listed: [ImageSpec], yes: Bool) async throws -> Bool {
         var wasAnyLost = false
         for file in files {
-            let wasMissing = try await yes ? imageStore.save(file) : !imageStore.isIntact(file.sha256)
             let names = listed.filter { $0.sha256 == file.sha256 }.map(\.name).joined(separator: ", ")
+            guard yes || !names.isEmpty else { continue }
+            let wasMissing = try await yes ? imageStore.save(file) : !imageStore.isIntact(file.sha256)
             guard wasMissing, !names.isEmpty else { continue }
             wasAnyLost = true
             let outcome = yes ? "it is stored again" : "--yes stores it again"
