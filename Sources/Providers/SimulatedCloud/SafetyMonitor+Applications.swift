@@ -13,15 +13,16 @@ extension SafetyMonitor {
 }
 
 extension SafetyMonitor.Effect {
-    /// The applications that want more than one pod, and whose last ready pods this effect took without an excuse.
-    var downedApplications: [Application] {
+    /// Returns the applications that want more than one pod, and whose last ready pods this effect took without an excuse.
+    /// - Parameter withdrawn: the nodes that don't count as a place for the pods.
+    func downedApplications(withdrawn: Set<String>) -> [Application] {
         guard !plan.allows(.skipPodWait), !plan.allows(.forceDrain) else { return [] }
         // Pods on a machine that merely refuses logins may still serve, so they count as survivors but never as a loss.
         let survivors = Set(new.pods.filter { serves($0, in: after) }.compactMap(\.application))
         let ready = old.pods.filter { serves($0, in: before) && before.machines[$0.node ?? ""]?.hangs == false }
         return ready.byApplication.filter { application, lost in
             !survivors.contains(application) && old.wantedPods(of: application) > 1 && !lost.contains(where: allowsDowntime)
-                && !lost.allSatisfy(application.isDaemonSet ? losesAllNodes : hasOnlyItsNode)
+                && !lost.allSatisfy { application.isDaemonSet ? losesAllNodes($0) : hasOnlyItsNode($0, besides: withdrawn) }
                 && !(plan.volumeMoves ?? []).contains { move in lost.allSatisfy { $0.uses(anyOf: move.claims) } }
         }.keys.sorted()
     }
@@ -51,8 +52,8 @@ extension SafetyMonitor.Effect {
     }
 
     /// Returns whether no other node could run the pod, while its machine is changed in place or replaced without a surge.
-    private func hasOnlyItsNode(_ pod: PodObservation) -> Bool {
-        guard let node = pod.node, possibleNodes(for: pod).allSatisfy({ $0 == node }) else { return false }
+    private func hasOnlyItsNode(_ pod: PodObservation, besides withdrawn: Set<String>) -> Bool {
+        guard let node = pod.node, possibleNodes(for: pod).allSatisfy({ $0 == node || withdrawn.contains($0) }) else { return false }
         if plan.targets(of: .deleteMachine).contains(node) { return !successors(of: node).isEmpty }
         return plan.targets(of: .drainNode).contains(node) || plan.targets(of: .resizeMachine).contains(node)
     }

@@ -18,6 +18,8 @@ public final class SafetyMonitor: Sendable {
         var allowed: Set<Rule> = []
         /// The steps of the plan that the fields below belong to.
         var steps: [Step] = []
+        /// The nodes that the plan deletes, and that were cordoned before it began. No pod can be expected to move there.
+        var withdrawn: Set<String> = []
         /// The UIDs of the pods that replace evicted ones and haven't been ready yet, by drained node.
         var replacements: [String: Set<String>] = [:]
         /// The machines that could run pods after the previous effect.
@@ -49,13 +51,16 @@ public final class SafetyMonitor: Sendable {
         else { return }
         let effect = Effect(plan: plan, before: before, after: after, old: old, new: new, moment: moment)
         state.withLock { state in
-            if state.steps != plan.steps { state = State(violations: state.violations, allowed: state.allowed, steps: plan.steps) }
+            if state.steps != plan.steps {
+                state = State(violations: state.violations, allowed: state.allowed, steps: plan.steps)
+                state.withdrawn = plan.targets(of: .deleteMachine).intersection(old.nodes.filter(\.unschedulable).map(\.name))
+            }
             for node in old.nodes where Self.works(node.name, in: before, old, moment) && !Self.works(node.name, in: after, new, moment) {
                 guard !Self.isDrained(node, old), !plan.isDeferred(by: .controlPlaneResize) else { continue }
                 state.report(.drainFirst, "\(node.name) was still serving at '\(call.prefix(60))'")
             }
             Self.recordAccidents(effect, in: &state)
-            for application in effect.downedApplications where !state.unlucky.contains(application) {
+            for application in effect.downedApplications(withdrawn: state.withdrawn) where !state.unlucky.contains(application) {
                 state.report(.applicationsStayUp, "\(application) lost its last ready pod at '\(call.prefix(60))'")
             }
             Self.recordEvictions(effect, in: &state)

@@ -16,7 +16,9 @@ import Testing
         370_856_301, 622_952_286, 622_952_342, 622_952_425, 700_000_090, 700_000_144, 800_000_028,
     ]
     /// Rare scenarios that depend on the seed's own shape of application.
-    private static let rareSeedsWithShape = [275, 306, 308, 873]
+    private static let rareSeedsWithShape = [
+        275, 306, 308, 873, 686_225_260, 686_225_298, 686_225_309, 686_225_399, 686_225_505, 686_225_924,
+    ]
 
     /// `$SLIPWAY_TEST_LIFE=SEED` replays one scenario and prints its log. `FIRST-LAST` runs a range of seeds.
     @Test func updateRecoversFromAnyRandomScenario() async throws {

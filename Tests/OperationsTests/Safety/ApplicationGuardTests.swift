@@ -184,6 +184,37 @@ import Testing
         }
     }
 
+    private static func withoutSurge(_ pool: inout PoolSpec) {
+        resize(&pool)
+        (pool.update.maxSurge, pool.update.maxUnavailable) = (.count(0), .count(1))
+    }
+
+    @Test(arguments: [true, false], [["demo-nodes-a-1"], ["demo-other-a-1"], ["demo-nodes-a-1", "demo-other-a-1"]])
+    func leavingWorkerTakesThePodsWhileTheOnlyOtherOneChanges(isInPlace: Bool, nodes: [String]) async throws {
+        try await Self.pools.copy { harness in
+            try await deploy(harness, on: nodes)
+            let plan = try await roll(harness, Self.spec(workers: 1, isInPlace ? Self.resizeInPlace : Self.withoutSurge))
+            #expect(plan.targets(of: .deleteMachine).contains("demo-other-a-1"))
+            #expect(plan.outages ?? [] == [])
+            #expect(harness.simulator.monitor?.violations == [])
+            #expect(readyPods(harness).count == 2)
+        }
+    }
+
+    @Test func cordonedLeavingWorkerDoesNotPreventTheOutage() async throws {
+        try await Self.pools.copy { harness in
+            try await deploy(harness, on: ["demo-nodes-a-1"])
+            harness.simulator.network(try await harness.uid) { network in
+                for index in network.nodes.indices where network.nodes[index].name == "demo-other-a-1" {
+                    network.nodes[index].unschedulable = true
+                }
+            }
+            let plan = try await roll(harness, Self.spec(workers: 1, Self.resizeInPlace))
+            #expect(plan.outages?.map(\.cause) == [.noOtherNode] && plan.outages?.first?.needsConsent == false)
+            #expect(readyPods(harness).count == 2)
+        }
+    }
+
     @Test func previewNamesSingleReplicasAndConsents() async throws {
         try await Self.two.copy { harness in
             try await deploy(harness, "blog", replicas: 1)

@@ -60,8 +60,12 @@ extension ApplicationGuard {
         forget(applications(on: wait.node), on: wait.node, areLost: true)
     }
 
+    /// Returns the applications whose pods can start on another node while this one is out of service.
     private func movingApplications(on node: String) -> Set<Application> {
-        applications(on: node).filter { !$0.isDaemonSet && announced[$0]?.cause != .noOtherNode }
+        applications(on: node).filter { application in
+            let waitsForThisNode = announced[application]?.cause == .noOtherNode && isAnnounced(application, on: node)
+            return !application.isDaemonSet && !waitsForThisNode
+        }
     }
 
     /// Gives the replacements for the pods of a node without kubelet time to start. The wait never fails, and it leaves out pods that have

@@ -49,6 +49,7 @@ public struct OutageForecast {
     private let needs: [Application: Availability]
     private let unready: [Application: [PodObservation]]
     private var destinations: Destinations
+    private var leaving: LeavingNodes
     private let singlePods: SinglePodForecast
     /// The pods whose replacements may start first.
     private var startingFirst: [Application: PodObservation] = [:]
@@ -141,6 +142,7 @@ public struct OutageForecast {
         lost = stuck.filter { !repaired.contains($0.node ?? "") }.byApplication
 
         destinations = Destinations(after: plan, seen: seen)
+        leaving = LeavingNodes(of: plan, seen: seen, destinations: destinations)
         if !drains.isEmpty {
             destinations.equip(input)
         }
@@ -237,12 +239,14 @@ public struct OutageForecast {
 
     /// Returns the outage of an application whose pods all end up on one node, which is then drained too.
     /// - Parameter choices: the destinations of each evicted pod.
-    private func onlyNodeOutage(of candidate: Candidate, evicted: [PodObservation], choices: [Destinations.Choice]) -> Outage? {
+    private mutating func onlyNodeOutage(of candidate: Candidate, evicted: [PodObservation], choices: [Destinations.Choice]) -> Outage? {
         guard evicted.count == candidate.ready.count else { return nil }
         guard case .only(let node, let isAvoidable) = choices[0], let turn = drains[node] else { return nil }
         guard choices.allSatisfy({ $0 == choices[0] }) else { return nil }
         let isDrainedLast = evicted.allSatisfy { (drains[$0.node ?? ""] ?? 0) <= turn }
         guard isDrainedLast else { return nil }
+        let canWaitElsewhere = evicted.allSatisfy { leaving.canTake($0, whileDraining: node) }
+        guard !canWaitElsewhere else { return nil }
 
         let reason = isAvoidable ? "the other nodes are cordoned or not ready" : "no other node can take the pods"
         let needsConsent = isAvoidable && candidate.ready.count > 1 && consents.isForced != true

@@ -156,13 +156,15 @@ struct WorkerRollStage {
         }
     }
 
-    /// Removes the remaining machines last, one per pool at a time, after the new machines of all pools are in service.
+    /// Removes the remaining machines last, one per pool at a time, after the new and changed machines of all pools are in service.
     private func planLeaving() {
         guard fleet.poolChanges.contains(where: { !$0.leaving.isEmpty }) else { return }
 
         var arrivals = admissions(of: fleet.poolChanges.flatMap(\.machines), where: isArriving)
         // A worker that an upgrade took out of service isn't broken, and must return before another is removed.
         arrivals += fleet.validationsOfUnfinishedWorkers()
+        // The pods of a worker that is changed in place may have no other node than a leaving one.
+        arrivals += fleet.poolChanges.flatMap(validationsOfWorkingMachines)
 
         for changeSet in fleet.poolChanges {
             let replaced = Set(alreadyReplaced(changeSet).map(\.entry.name))
@@ -183,6 +185,12 @@ struct WorkerRollStage {
                 arrivals = begun
             }
         }
+    }
+
+    /// Returns the last steps of the pool's changes in place, without those of broken machines.
+    private func validationsOfWorkingMachines(in changeSet: PoolChanges) -> [String] {
+        let working = changeSet.changes.map(\.machine.entry.name).filter { !changeSet.broken.contains($0) }
+        return working.map { Step.id(Address(.node, $0), .validateNode) }
     }
 
     private func removeInTurn(_ machines: [Retirement], changeSet: PoolChanges, firstAfter: [String], othersAfter: [String]) {
