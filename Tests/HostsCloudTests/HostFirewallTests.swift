@@ -57,6 +57,16 @@ import Testing
         }
     }
 
+    @Test(arguments: [("198.51.100.7", false), ("203.0.113.7", true)])
+    func failedCheckOfTheAPIRouteLeavesItsPortFree(address: String, blocksAPI: Bool) async throws {
+        let harness = try await HostsHarness.withTwoHosts()
+        harness.hosts.change(1) { ($0.client, $0.blocksAPI) = (address, blocksAPI) }
+        let cloud = try harness.cloud(towards: Self.cluster(firewall: true, api: ["203.0.113.0/24"]))
+        let finding = try await cloud.checkAPIRoute(to: Sample.host(1), startsListener: true)
+        #expect(finding?.check == "reach")
+        #expect(!harness.hosts.host(1).hasListener)
+    }
+
     @Test func newHostDoesNotProbePortsThatOnlyMembersReach() async throws {
         let harness = try await HostsHarness.withTwoHosts()
         for (closed, isProbed) in [("2379", true), ("2379,6443", false)] {

@@ -30,6 +30,10 @@ final class MockHosts: HostAccess {
         var client = ""
         /// The output of the check of its open ports.
         var ports = ""
+        /// Whether a firewall keeps the operator from the API's port.
+        var blocksAPI = false
+        /// Whether the stand-in for the API server is waiting for its connection.
+        var hasListener = false
     }
 
     enum Kind: Sendable { case survey, inspect, claim, release, table, mark, other }
@@ -87,6 +91,10 @@ final class MockHosts: HostAccess {
             }
         } else if script.contains("lock_ours\nput_mark") {
             kind = .mark
+        } else if script.contains(HostsCloud.listener.shellQuoted) {
+            change(number) { $0.hasListener = true }
+        } else if script.contains(HostsCloud.listenerRelease.shellQuoted) {
+            change(number) { $0.hasListener = false }
         } else if script.contains("SSH_CONNECTION") {
             output = host.client + "\n"
         } else if script.hasSuffix(HostFirewall.closedPortsScript) {
@@ -108,6 +116,12 @@ final class MockHosts: HostAccess {
         let call = (kind: kind, endpoint: endpoint)
         calls.withLock { $0.append(call) }
         return Sample.result(output)
+    }
+
+    func checkRoute(to port: UInt16, on endpoint: HostEndpoint, isListening: Bool) async throws {
+        let number = Int(endpoint.address.rawValue & 255)
+        guard !host(number).blocksAPI else { throw SlipwayError(.unreachable, doing: "connecting", cause: "port \(port) is closed") }
+        change(number) { $0.hasListener = false }
     }
 
     func upload(_ content: HostFileContent, to path: String, mode: UInt16, on host: HostEndpoint, timeout: Duration) async throws {}

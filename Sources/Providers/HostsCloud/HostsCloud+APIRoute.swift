@@ -4,7 +4,7 @@ import ClusterModel
 /// Checks that Slipway will reach the API on control plane hosts, directly or through SSH.
 extension HostsCloud {
     /// Accepts one connection in the background, or gives up after a few seconds.
-    private static let listener = """
+    static let listener = """
         use IO::Socket::INET; use POSIX;
         $0 = '\(ReachProbe.name)';
         my $socket = IO::Socket::INET->new(LocalPort => \(NodePorts.api), Listen => 1, ReuseAddr => 1) or exit 1;
@@ -13,19 +13,28 @@ extension HostsCloud {
         setsid; alarm 20; $socket->accept;
         """
 
+    /// Ends the listener, by making the one connection that it waits for.
+    static let listenerRelease = """
+        use IO::Socket::INET;
+        IO::Socket::INET->new(PeerAddr => '127.0.0.1', PeerPort => \(NodePorts.api), Timeout => 2);
+        """
+
     /// - Parameter startsListener: Whether to stand in for the API server. Without a listener, a firewall that rejects the connection
     ///   looks like an open port.
     func checkAPIRoute(to host: HostSpec, startsListener: Bool) async throws -> HostReport.Finding? {
+        var isListening = false
         do {
-            var isListening = false
-            if startsListener {
-                let script = "perl -e \(Self.listener.shellQuoted) </dev/null >/dev/null 2>&1"
-                isListening = try await attempt(script, on: host, timeout: Self.responseTimeout).exitStatus == 0
-            }
             try await requireAccessToAPI(on: host)
+            if startsListener {
+                isListening = try await runPerl(Self.listener, on: host)
+            }
             try await checkRoute(to: host, isListening: isListening)
             return nil
         } catch let error as SlipwayError {
+            if isListening {
+                // It would hold the port, and make the next check blame a firewall. If this fails, it soon ends by itself.
+                _ = try? await runPerl(Self.listenerRelease, on: host)
+            }
             return HostReport.Finding(.error, "reach", error.cause, remedy: error.hint ?? "check the host's sshd and firewall")
         }
     }
@@ -61,6 +70,12 @@ extension HostsCloud {
             .refused, at: Address(.host, "\(host.address)"), doing: "checking who may reach the API",
             cause: "this computer connects from \(own), which spec.access.api doesn't include, so it couldn't reach the API",
             hint: "add \(own)/32 to spec.access.api")
+    }
+
+    /// Returns whether the program succeeded.
+    private func runPerl(_ program: String, on host: HostSpec) async throws -> Bool {
+        let script = "perl -e \(program.shellQuoted) </dev/null >/dev/null 2>&1"
+        return try await attempt(script, on: host, timeout: Self.responseTimeout).exitStatus == 0
     }
 
     private func checkRoute(to host: HostSpec, isListening: Bool) async throws {
