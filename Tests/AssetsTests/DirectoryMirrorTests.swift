@@ -54,7 +54,9 @@ import Testing
 
     @Test func findsImagesInFolder() async throws {
         #expect(try await !mirror.has(Sample.image))
-        #expect(await failure { try await mirror.image(Sample.image) }?.code == .unreachable)
+        let error = await failure { try await mirror.image(Sample.image) }
+        #expect(error?.code == .unreachable && error?.cause == "the mirror lacks \(Sample.image)")
+        #expect(error?.hint?.text.hasSuffix("--mirror \(folder.path)") == true)
         try Sample.addImage(to: folder)
         #expect(try await mirror.has(Sample.image))
         #expect(try await mirror.image(Sample.image).sha256 == Sample.digest(Sample.pause))

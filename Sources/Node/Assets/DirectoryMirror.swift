@@ -51,8 +51,16 @@ public final class DirectoryMirror: ClosableAssetSource {
     }
 
     public func has(_ image: ContainerImage) async throws -> Bool { FileSystem().exists(location(of: .image(image, architecture))) }
-    public func image(_ image: ContainerImage) async throws -> AssetFile { try await file(.image(image, architecture)) }
     public func location(of image: ContainerImage) -> String { location(of: .image(image, architecture)) }
+
+    public func image(_ image: ContainerImage) async throws -> AssetFile {
+        guard try await has(image) else {
+            throw SlipwayError(
+                .unreachable, doing: "getting an image from \(name)", cause: "the mirror lacks \(image)",
+                hint: MirrorFolder.completionHint(path, architecture, with: .kubernetes))
+        }
+        return try await file(.image(image, architecture))
+    }
 
     public func location(of file: ReleaseFile) -> String { "\(Addresses.mirror(path)[file.upstream])/\(file.path)" }
 

@@ -59,6 +59,43 @@ import Testing
         }
     }
 
+    /// An asset source that has no images.
+    private struct BareSource: AssetSource {
+        let name = "/mirror"
+        let good: any AssetSource
+
+        func newestVersion() async throws -> KubernetesVersion { try await good.newestVersion() }
+        func pauseImage(named name: String, for version: KubernetesVersion) async throws -> AssetFile {
+            try await good.pauseImage(named: name, for: version)
+        }
+        func has(_ image: ContainerImage) async throws -> Bool { false }
+        func image(_ image: ContainerImage) async throws -> AssetFile {
+            throw SlipwayError(.unreachable, doing: "getting an image", cause: "the mirror lacks the image")
+        }
+        func binary(_ binary: NodeBinary) async throws -> AssetFile { try await good.binary(binary) }
+    }
+
+    @Test func previewOfANewAddonObjectsToItsMissingImage() async throws {
+        try await Harness.with(simulator: Simulator(isIsolated: true)) { harness in
+            _ = try await harness.create()
+            var spec = try await harness.state().desired
+            spec.spec.addons = [AddonSpec(name: "dns")]
+            spec.spec.assets.source = "/mirror"
+            var context = harness.context
+            context.infrastructure = { [simulator = harness.simulator] _ in
+                Infrastructure(
+                    cloud: simulator, hosts: simulator, assets: { _, _ in BareSource(good: simulator.assets) },
+                    connect: { simulator.connect($0) })
+            }
+
+            let preview = try await UpdateCluster(context)("demo", spec: spec, yes: false) { _ in }
+            let error = try await expectError(.unreachable) { _ = try await UpdateCluster(context)("demo", spec: spec, yes: true) { _ in } }
+            #expect(preview.plan.hasWork && preview.objection?.cause == error.cause)
+            let withImages = try await UpdateCluster(harness.context)("demo", spec: spec, yes: false) { _ in }
+            #expect(withImages.objection == nil)
+        }
+    }
+
     /// An asset source whose downloads never finish.
     private struct HangingSource: AssetSource {
         let name = "/mirror"

@@ -24,6 +24,34 @@ struct AssetCheck: Sendable {
         _ = try await RunContext.waiting { try await source.versions(for: release) }
     }
 
+    /// Returns the error that the run would stop with, if the source says that it lacks an image of an add-on that the plan applies.
+    /// Downloads nothing. A preview may be unable to reach the source, and then leaves the question to `verify`.
+    func missingAddonImage(of plan: Plan) async throws -> SlipwayError? {
+        let addonReleases = plan.addonReleases
+        // Only a mirror can tell what it lacks.
+        guard !addonReleases.isEmpty, desired.spec.assets.source != AssetsSpec.official else { return nil }
+        var state = planned.state
+        state.apply(.desired(desired))
+        // The archives of loaded images come from the store.
+        let loaded = Set((desired.spec.images ?? []).map(\.name))
+
+        guard let needs = try? await imageNeeds(of: plan.newMachines, addonReleases: addonReleases, state: state) else { return nil }
+        for (architecture, needs) in needs.sorted(by: { $0.key.rawValue < $1.key.rawValue }) {
+            guard let source = try? open.infrastructure.assets(desired.spec.assets.source, architecture) else { return nil }
+            let images = needs.images.filter { !loaded.contains("\($0)") }.sorted { "\($0)" < "\($1)" }
+            for image in images {
+                guard let hasImage = try? await RunContext.waiting({ try await source.has(image) }) else { return nil }
+                guard !hasImage else { continue }
+                do {
+                    _ = try await RunContext.waiting { try await source.image(image) }
+                } catch let error as SlipwayError {
+                    return error
+                }
+            }
+        }
+        return nil
+    }
+
     /// Verifies the checksums of the binaries and images that new and upgraded machines need, before anything is created or stopped.
     /// - Throws: the asset source's error, or `CancellationError` if the user interrupts. Nothing has been changed at that point.
     func verify(_ plan: Plan) async throws {

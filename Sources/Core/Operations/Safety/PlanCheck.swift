@@ -79,7 +79,7 @@ struct PlanChecks {
         case .cloud: return try await cloud()
         case .newMachines: return try await refusal { try await checkNewMachines() }
         case .release: return try await release()
-        case .assets: return try await refusal { try await checkAssets() }
+        case .assets: return try await assets()
         }
     }
 
@@ -130,12 +130,14 @@ struct PlanChecks {
         return .informs("a backup is taken before the first machine gets the new release")
     }
 
-    private func checkAssets() async throws {
+    private func assets() async throws -> Verdict? {
         let check = AssetCheck(open: open, planned: planned, desired: planned.desired)
-        guard isPreview else { return try await check.verify(plan) }
-        if installsRelease {
-            try await check.findRelease()
+        guard isPreview else { return try await refusal { try await check.verify(plan) } }
+        if installsRelease, let verdict = try await refusal(from: check.findRelease) {
+            return verdict
         }
+        // The plan is still worth reviewing, because completing the mirror doesn't change it.
+        return try await check.missingAddonImage(of: plan).map { .needsConsent([], $0) }
     }
 
     private func refusal(from check: () async throws -> Void) async throws -> Verdict? {
