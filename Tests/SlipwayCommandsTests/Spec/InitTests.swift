@@ -20,6 +20,15 @@ import Testing
         }
     }
 
+    @Test(arguments: [[], ["--region", "eu-west-1"], ["--zones", "eu-west-1a"]])
+    func saysSoIfItChoosesTheRegion(options: [String]) async throws {
+        try await Shell.with { shell in
+            let run = await shell.run(["init", "--cloud", "aws", "--out", "-"] + options)
+            #expect(run.output.contains("us-east-1") == options.isEmpty)
+            #expect(run.messages.contains("the spec uses us-east-1") == options.isEmpty, "\(run)")
+        }
+    }
+
     @Test func existingFileIsKept() async throws {
         try await Shell.with { shell in
             let file = try shell.write("mine", to: "cluster.yaml")

@@ -69,6 +69,10 @@ struct InitCommand: AsyncParsableCommand {
         let cluster = try spec.sample()
         try EvenControlPlane.check(cluster, existing: 0)
         if let problem = spec.bucketProblem { console.say("the spec sends no backups to the state store's bucket, because \(problem)") }
+        if spec.hasRegions, zones == nil, chosenRegion == nil {
+            let used = spec.zones.joined(separator: ", ")
+            console.say("no AWS region is configured, so the spec uses \(used); --region chooses another region")
+        }
         guard out != "-" else { return console.printUnfiltered(spec.text) }
         try write(Array(spec.text.utf8))
         let edit = spec.missingField.map { "fill in \($0), then" } ?? "next"
