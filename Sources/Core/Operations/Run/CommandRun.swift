@@ -74,7 +74,8 @@ struct CommandRun {
     /// An upgrade takes its backup as soon as etcd runs, so that the backup has the former spec if it can.
     private func needsUpgradeBackup(before planned: Planned, introducesRelease: Bool) -> Bool {
         guard !hasUpgradeBackup, storesSpec else { return false }
-        let hasEtcd = ControlPlaneMembers.known(planned.seen) != nil
+        // No API server starts before etcd is marked as initialised, so until then there is nothing to back up.
+        let hasEtcd = planned.state.etcd.isInitialised && ControlPlaneMembers.known(planned.seen) != nil
         return introducesRelease || (command.installsRelease && hasEtcd)
     }
 
