@@ -1,4 +1,5 @@
 import ClusterModel
+import Engine
 import Foundation
 import Planning
 import SimulatedCloud
@@ -37,6 +38,23 @@ import Testing
                 contents.machines.values.map {
                     $0.files["/opt/slipway/bin/.version"]?.text.split(separator: "\n").first.map(String.init) ?? ""
                 })
+        }
+    }
+
+    @Test func upgradeFinishesACreateThatWasKilledAsEtcdFormed() async throws {
+        try await Harness.with(simulator: Simulator(isIsolated: true, versions: [Self.old, Self.new])) { harness in
+            harness.simulator.fail { call, isAfter in
+                let startsEtcd = call.contains("deliver") && call.contains("etcd.service")
+                return isAfter && startsEtcd ? SlipwayError(.failed, doing: "acting", cause: "killed") : nil
+            }
+            await #expect(throws: RunFailure.self) { try await harness.create(Self.cluster(controlPlane: 1)) }
+            harness.simulator.fail(nil)
+            #expect(try await !harness.state().etcd.isInitialised)
+            #expect(harness.simulator.with { $0.machines.values.contains { $0.etcdID != nil } })
+
+            _ = try await upgrade(harness)
+            #expect(releases(harness) == ["\(Self.new)"])
+            #expect(try await harness.validate() == [:])
         }
     }
 
