@@ -43,6 +43,19 @@ import Testing
         #expect(error.cause.contains("kube-apiserver on \(Self.names[2]) is not healthy"), "\(error)")
     }
 
+    /// Happens after a kill between stopping a replaced node's API server and removing its member.
+    @Test func retiringNodeNeedsOnlyItsEtcd() async throws {
+        let stopped = try Scenario(stopped: [Self.names[2]: [.apiserver]])
+        var gate = stopped.turn
+        gate.retiring = [Self.names[2]]
+        try await gate.begin(stopped.harness.context)
+
+        let broken = try Scenario(unhealthy: [Self.names[2]: [.etcd]])
+        gate = broken.turn
+        gate.retiring = [Self.names[2]]
+        try await expectError(.refused) { try await gate.begin(broken.harness.context) }
+    }
+
     /// The change may fix the node, so it's allowed as long as etcd keeps its quorum.
     @Test func unhealthyNodeOnlyNeedsQuorumToBeChanged() async throws {
         let others = try Scenario(unhealthy: [Self.names[0]: [.apiserver], Self.names[2]: [.apiserver]])

@@ -7,6 +7,8 @@ struct ControlPlaneGate {
     let login: MachineLogin
     let machine: String
     let state: ClusterState
+    /// The nodes that count only for etcd's quorum. Their API servers may have been stopped, and no step would start them again.
+    var retiring: Set<String> = []
 
     /// The timeout for the other nodes to become healthy. They may have just started.
     private static let timeout: Duration = .seconds(180)
@@ -84,7 +86,7 @@ struct ControlPlaneGate {
         var problems: [String] = []
         for other in others {
             do {
-                let unhealthy = try await unhealthy(services, on: other)
+                let unhealthy = try await unhealthy(retiring.contains(other) ? [.etcd] : services, on: other)
                 if !unhealthy.isEmpty {
                     problems.append("\(unhealthy.map(\.rawValue).joined(separator: " and ")) on \(other) is not healthy")
                 }
@@ -99,5 +101,11 @@ struct ControlPlaneGate {
         let result = try await login.run(
             ServiceHealth.unhealthyServicesScript(services), on: name, state: state, doing: "checking its control plane services")
         return result.text.split(whereSeparator: \.isWhitespace).compactMap { NodeService(rawValue: String($0)) }
+    }
+}
+
+extension MachineDriver {
+    func controlPlaneGate(for machine: String, state: ClusterState) -> ControlPlaneGate {
+        ControlPlaneGate(login: login, machine: machine, state: state, retiring: retiring)
     }
 }

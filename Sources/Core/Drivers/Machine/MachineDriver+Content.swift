@@ -66,7 +66,7 @@ extension MachineDriver {
         if change?.changesFlags == true { try await checkFlags(of: input, on: machine, state: state) }
         try await copyKeeperProgram(for: input, state: state, context: context)
         // The first delivery restarts nothing.
-        if facts.specDigest != nil { try await ControlPlaneGate(login: login, machine: machine, state: state).begin(context) }
+        if facts.specDigest != nil { try await controlPlaneGate(for: machine, state: state).begin(context) }
         let delivery = Delivery(machine: machine, state: state, secrets: secrets, facts: facts, asked: asked, answered: answered)
         if let change { try await prepareCheckpoints(for: change, delivery) }
         do {

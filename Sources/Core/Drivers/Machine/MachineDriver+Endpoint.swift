@@ -48,7 +48,7 @@ extension MachineDriver {
         do {
             try await leave(endpoint, machine: machine, state: state, context: context)
             // Check again, because deregistering can take minutes.
-            try await ControlPlaneGate(login: login, machine: machine, state: state).begin(context)
+            try await controlPlaneGate(for: machine, state: state).begin(context)
             try await restart()
             // A timeout is not an error, because the rest of the plan may fix the cause.
             _ = try await waitForReadiness(of: machine, state: state, context: context)

@@ -11,7 +11,7 @@ extension MachineDriver {
     func upgradePackages(to versions: [String: String], on machine: String, state: ClusterState, context: StepContext) async throws
         -> StepOutcome
     {
-        try await ControlPlaneGate(login: login, machine: machine, state: state).begin(context)
+        try await controlPlaneGate(for: machine, state: state).begin(context)
         let doing = "upgrading its packages"
         context.progress("\(doing); if you interrupt, apt continues and the node stays cordoned")
         try await login.run(SystemPatch.upgradeScript(to: versions, isFirst: true), on: machine, state: state, doing: doing)
@@ -45,7 +45,7 @@ extension MachineDriver {
                 try await reboot(machine, from: facts.bootID, state: state, context: context)
             }
         } else {
-            try await ControlPlaneGate(login: login, machine: machine, state: state).begin(context)
+            try await controlPlaneGate(for: machine, state: state).begin(context)
             try await reboot(machine, from: facts.bootID, state: state, context: context)
         }
         return .changed

@@ -18,6 +18,8 @@ public struct MachineDriver: Driver {
     /// The cloud's API token, for the keeper.
     package var cloudToken: Secret?
     package var absent = AbsentMachines()
+    /// The machines that the plan deletes without changing them first.
+    package var retiring: Set<String> = []
     let addressMoves = AddressMoves()
     let freshImports = FreshImports()
     /// Detects that a machine has died before the login times out.
@@ -66,7 +68,7 @@ public struct MachineDriver: Driver {
         case .startServices(let services):
             return try await startServices(services, on: machine, state: state, context: context)
         case .stopServices(let services):
-            let turn = step.guards.contains(.etcdQuorum) ? ControlPlaneGate(login: login, machine: machine, state: state) : nil
+            let turn = step.guards.contains(.etcdQuorum) ? controlPlaneGate(for: machine, state: state) : nil
             return try await stopServices(services, on: machine, turn, state: state, context: context)
         }
     }

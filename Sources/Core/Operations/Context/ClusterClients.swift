@@ -76,6 +76,7 @@ package struct ClusterClients: Sendable {
         machines.program = infrastructure.program
         machines.cloudToken = infrastructure.cloudToken
         machines.absent = AbsentMachines(for: plan, seen: seen)
+        machines.retiring = plan.targets(of: .deleteMachine).subtracting(plan.targets(of: .installContent))
         let webhooks = plan.startsNodes ? WebhookGate() : nil
         var cluster = ClusterDriver(
             api: api, machines: login, cloud: cloud, runID: runID, applications: guards.applications,
