@@ -30,6 +30,12 @@ public final class SafetyMonitor: Sendable {
         mutating func report(_ rule: Rule, _ text: String) {
             if !allowed.contains(rule) { violations.append("\(rule): \(text)") }
         }
+
+        mutating func recordReady(among pods: @autoclosure () -> [PodObservation]) {
+            guard !replacements.isEmpty else { return }
+            let ready = Set(pods().filter(\.isReady).map(\.uid))
+            replacements = replacements.mapValues { $0.subtracting(ready) }.filter { !$0.value.isEmpty }
+        }
     }
 
     private let state = Mutex(State())
@@ -44,6 +50,11 @@ public final class SafetyMonitor: Sendable {
     /// Marks the start of another command, which knows nothing of the pods that earlier ones evicted. It is needed only if the command may
     /// run the same plan again.
     public func beginCommand() { state.withLock { $0.steps = [] } }
+
+    /// Call it after each read. A command may see a pod ready whose machine fails before the next effect.
+    func recordReadyPods(in contents: Simulator.Contents) {
+        state.withLock { $0.recordReady(among: contents.networks.values.flatMap(\.pods)) }
+    }
 
     func check(_ call: String, before: Simulator.Contents, after: Simulator.Contents, _ moment: Moment) {
         guard let plan = Plan.running, let old = before.networks[plan.cluster.uid], let new = after.networks[plan.cluster.uid],
@@ -113,10 +124,7 @@ public final class SafetyMonitor: Sendable {
     private static func recordEvictions(_ effect: Effect, in state: inout State) {
         let old = effect.old
         let new = effect.new
-        if !state.replacements.isEmpty {
-            let ready = Set((old.pods + new.pods).filter(\.isReady).map(\.uid))
-            state.replacements = state.replacements.mapValues { $0.subtracting(ready) }.filter { !$0.value.isEmpty }
-        }
+        state.recordReady(among: old.pods + new.pods)
         guard new.podsMade > old.podsMade, !effect.plan.allows(.skipPodWait), let replacement = new.pods.last, !replacement.isReady
         else { return }
         let ending = Set(new.pods.filter(\.isEnding).map(\.uid))

@@ -159,7 +159,10 @@ public final class Simulator: Sendable {
         try failpoints?.checkAlive()
         if let fault = try await simulateLatency(work, subject) { throw fault.error(subject) }
         reads.add(String(subject.prefix(80)))
-        return try transaction(query)
+        return try transaction { contents in
+            defer { monitor?.recordReadyPods(in: contents) }
+            return try query(&contents)
+        }
     }
 
     /// Performs and records a mutating call, unless a test hook, a fault or a failpoint interrupts it.
