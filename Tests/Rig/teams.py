@@ -70,7 +70,7 @@ class Team:
         """Returns whether the command failed over the healthy deploy."""
         if not self.deployed or self.broken:
             return False
-        errors = [line for line in run.text.splitlines() if "step-failed" in line or '"cause"' in line and "/" in line]
+        errors = [line for line in run.text.splitlines() if '"kind":"step-failed"' in line or '"kind":"error"' in line]
         names = [app.name for app in self.cluster.apps.values() if self.app.name in (app.name, app.depends_on)]
         is_named = any(f"/{name}" in line for line in errors for name in names)
         return is_named and holds_within(20, lambda: self.cluster.is_rolled_out(self.app))
