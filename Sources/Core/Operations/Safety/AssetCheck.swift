@@ -25,7 +25,8 @@ struct AssetCheck: Sendable {
     }
 
     /// Returns the error that the run would stop with, if the source says that it lacks an image of an add-on that the plan applies.
-    /// Downloads nothing. A preview may be unable to reach the source, and then leaves the question to `verify`.
+    /// Downloads nothing.
+    /// - Throws: if the source or the cloud can't be asked.
     func missingAddonImage(of plan: Plan) async throws -> SlipwayError? {
         let addonReleases = plan.addonReleases
         // Only a mirror can tell what it lacks.
@@ -35,12 +36,12 @@ struct AssetCheck: Sendable {
         // The archives of loaded images come from the store.
         let loaded = Set((desired.spec.images ?? []).map(\.name))
 
-        guard let needs = try? await imageNeeds(of: plan.newMachines, addonReleases: addonReleases, state: state) else { return nil }
+        let needs = try await imageNeeds(of: plan.newMachines, addonReleases: addonReleases, state: state)
         for (architecture, needs) in needs.sorted(by: { $0.key.rawValue < $1.key.rawValue }) {
-            guard let source = try? open.infrastructure.assets(desired.spec.assets.source, architecture) else { return nil }
+            let source = try open.infrastructure.assets(desired.spec.assets.source, architecture)
             let images = needs.images.filter { !loaded.contains("\($0)") }.sorted { "\($0)" < "\($1)" }
             for image in images {
-                guard let hasImage = try? await RunContext.waiting({ try await source.has(image) }) else { return nil }
+                let hasImage = try await RunContext.waiting { try await source.has(image) }
                 guard !hasImage else { continue }
                 do {
                     _ = try await RunContext.waiting { try await source.image(image) }

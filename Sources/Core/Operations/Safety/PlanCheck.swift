@@ -136,8 +136,12 @@ struct PlanChecks {
         if installsRelease, let verdict = try await refusal(from: check.findRelease) {
             return verdict
         }
-        // The plan is still worth reviewing, because completing the mirror doesn't change it.
-        return try await check.missingAddonImage(of: plan).map { .needsConsent([], $0) }
+        do {
+            // The plan is still worth reviewing, because completing the mirror doesn't change it.
+            return try await check.missingAddonImage(of: plan).map { .needsConsent([], $0) }
+        } catch  where !(error is CancellationError) {
+            return .informs("the add-ons' images couldn't be looked up in the mirror; the run does that before it changes anything")
+        }
     }
 
     private func refusal(from check: () async throws -> Void) async throws -> Verdict? {

@@ -1,9 +1,10 @@
 import ClusterModel
-import Operations
 import SimulatedCloud
 import StateStore
 import TestSupport
 import Testing
+
+@testable import Operations
 
 @Suite struct PreviewedCreateTests {
     /// A later update builds what the preview stores.
@@ -17,6 +18,20 @@ import Testing
                 })
             _ = try await CreateCluster(context)(Fixtures.cluster(), yes: false) { _ in }
             #expect(try await harness.update().plan.targets(of: .applyAddon).contains(AddonSpec.dns))
+        }
+    }
+
+    @Test func previewSaysThatItCouldNotAskTheMirror() async throws {
+        try await Harness.with(simulator: Simulator()) { harness in
+            var context = harness.context
+            context.infrastructure = { [simulator = harness.simulator] _ in
+                Infrastructure(
+                    cloud: simulator, hosts: simulator, assets: { _, _ in UnreachableSource() }, connect: { simulator.connect($0) })
+            }
+            var cluster = Fixtures.cluster()
+            cluster.spec.assets.source = "https://mirror.example.com"
+            let notes = try await CreateCluster(context)(cluster, yes: false) { _ in }.plan.notes?.map(\.text) ?? []
+            #expect(notes.contains { $0.contains("couldn't be looked up in the mirror") }, "\(notes)")
         }
     }
 }
