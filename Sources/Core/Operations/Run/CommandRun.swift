@@ -71,11 +71,16 @@ struct CommandRun {
     /// Whether the current stage works with the command's spec. One that only starts the cluster doesn't.
     private var storesSpec: Bool { stages.current?.formerSpec == nil }
 
+    /// Returns whether a backup would have data that no earlier one of this command has. No API server starts before etcd is marked as
+    /// initialised.
+    private func hasDataToBackUp(before planned: Planned) -> Bool {
+        !hasUpgradeBackup && storesSpec && planned.state.etcd.isInitialised
+    }
+
     /// An upgrade takes its backup as soon as etcd runs, so that the backup has the former spec if it can.
     private func needsUpgradeBackup(before planned: Planned, introducesRelease: Bool) -> Bool {
-        guard !hasUpgradeBackup, storesSpec else { return false }
-        // No API server starts before etcd is marked as initialised, so until then there is nothing to back up.
-        let hasEtcd = planned.state.etcd.isInitialised && ControlPlaneMembers.known(planned.seen) != nil
+        guard hasDataToBackUp(before: planned) else { return false }
+        let hasEtcd = ControlPlaneMembers.known(planned.seen) != nil
         return introducesRelease || (command.installsRelease && hasEtcd)
     }
 
@@ -85,7 +90,7 @@ struct CommandRun {
             try await checks.prepareUpgrade()
             hasUpgradeBackup = true
         }
-        if !hasUpgradeBackup, storesSpec {
+        if hasDataToBackUp(before: stage.planned) {
             try await checks.prepareEtcdUpgrade(for: stage.planned)
         }
     }

@@ -89,6 +89,15 @@ import Testing
         }
     }
 
+    @Test func etcdPinFinishesACreateThatWasKilledAsEtcdFormed() async throws {
+        try await Harness.with(simulator: Simulator(isIsolated: true, versions: [Self.tested])) { harness in
+            try await harness.killCreateAsEtcdForms(Self.cluster())
+            try await harness.update(pinning(etcd: "3.7.0"))
+            #expect(versionFile(harness).contains("etcd 3.7.0\n"))
+            try await expectSettled(harness)
+        }
+    }
+
     /// A spec that isn't stored yet can wait until the command has started the cluster with the stored one.
     @Test(arguments: [false, true]) func etcdMinorReleaseWaitsUntilAStoppedClusterCanBeBackedUp(isStored: Bool) async throws {
         try await withCluster { harness in

@@ -1,5 +1,4 @@
 import ClusterModel
-import Engine
 import Foundation
 import Planning
 import SimulatedCloud
@@ -43,15 +42,7 @@ import Testing
 
     @Test func upgradeFinishesACreateThatWasKilledAsEtcdFormed() async throws {
         try await Harness.with(simulator: Simulator(isIsolated: true, versions: [Self.old, Self.new])) { harness in
-            harness.simulator.fail { call, isAfter in
-                let startsEtcd = call.contains("deliver") && call.contains("etcd.service")
-                return isAfter && startsEtcd ? SlipwayError(.failed, doing: "acting", cause: "killed") : nil
-            }
-            await #expect(throws: RunFailure.self) { try await harness.create(Self.cluster(controlPlane: 1)) }
-            harness.simulator.fail(nil)
-            #expect(try await !harness.state().etcd.isInitialised)
-            #expect(harness.simulator.with { $0.machines.values.contains { $0.etcdID != nil } })
-
+            try await harness.killCreateAsEtcdForms(Self.cluster(controlPlane: 1))
             _ = try await upgrade(harness)
             #expect(releases(harness) == ["\(Self.new)"])
             #expect(try await harness.validate() == [:])
