@@ -40,6 +40,7 @@ extension Simulator.Machine {
 
     mutating func setEtcdDataAside(for restore: String, of etcd: SimulatedEtcd) {
         if hasEtcdData { files["\(NodePaths.etcdData)/before-\(restore)/member"] = SimulatedFile("\(revision(of: etcd))") }
+        files[EtcdFormation.path] = nil
         loseEtcdData()
     }
 

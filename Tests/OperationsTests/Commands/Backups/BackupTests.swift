@@ -1,3 +1,4 @@
+import Bootstrap
 import ClusterModel
 import Foundation
 import PKI
@@ -65,6 +66,16 @@ import Testing
     }
 
     // MARK: Restoring
+
+    /// The formation file would make the only member look as if it still had to join the others.
+    @Test func restoreEndsTheMembersInterruptedJoin() async throws {
+        try await Harness.withCluster { harness in
+            _ = try await BackupCluster(harness.context)("demo")
+            harness.simulator.machine(Harness.controlPlaneNode) { $0.files[EtcdFormation.path] = SimulatedFile("") }
+            _ = try await restore(harness)
+            #expect(try await harness.update().plan.isEmpty)
+        }
+    }
 
     @Test func restoreReplacesOnlyControlPlaneNode() async throws {
         try await Harness.withCluster { harness in
