@@ -17,7 +17,8 @@ import Testing
     ]
     /// Rare scenarios that depend on the seed's own shape of application.
     private static let rareSeedsWithShape = [
-        275, 306, 308, 873, 593_701_549, 593_702_040, 686_225_260, 686_225_298, 686_225_309, 686_225_399, 686_225_505, 686_225_924,
+        275, 306, 308, 873, 299_163_095, 593_701_549, 593_702_040, 686_225_260, 686_225_298, 686_225_309, 686_225_399, 686_225_505,
+        686_225_924,
     ]
 
     /// `$SLIPWAY_TEST_LIFE=SEED` replays one scenario and prints its log. `FIRST-LAST` runs a range of seeds.

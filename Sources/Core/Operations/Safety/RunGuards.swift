@@ -27,8 +27,11 @@ extension OpenCluster {
     /// Returns the problems of the control plane and of one machine. Other machines may be joining or leaving.
     /// - Parameters:
     ///   - leaving: machines that the plan removes. It doesn't update their content.
+    ///   - validated: machines that the plan checks one by one. They may get their content only in their own turn.
     ///   - broken: machines that already needed a repair when the plan was created.
-    func problems(_ machine: String, leaving: Set<String>, broken: Set<String>, checks: RollChecks) async throws -> [String] {
+    func problems(
+        _ machine: String, leaving: Set<String>, validated: Set<String>, broken: Set<String>, checks: RollChecks
+    ) async throws -> [String] {
         var state = try await session.known()
         // Without the other workers, the cost of this check doesn't grow with the cluster.
         state.machines = state.machines.droppingWorkers(except: machine)
@@ -39,12 +42,18 @@ extension OpenCluster {
 
         let secretsVersion = try await secretsCache.existing()?.versionID
         let content = try DesiredContent(desired: state.desired, state: state, secretsVersion: secretsVersion, digests: context.digests)
-        let concerned = Set(state.machines.controlPlane.map(\.name) + [machine])
+        var concerned = Set(state.machines.controlPlane.map(\.name) + [machine])
         let entry = state.machines[machine]
         let isWorker = entry?.role == .worker
         // Damage on the control plane doesn't count against a worker.
         let inspection = Observer.Inspection(thorough: isWorker ? [machine] : nil)
         let seen = try await clients.observe(state, only: concerned, inspecting: inspection)
+        // A leaving machine that is outside etcd won't join it again, so the members are right not to list it.
+        if let members = ControlPlaneMembers.known(seen) {
+            let outsiders = concerned.intersection(leaving).subtracting(members.map(\.name) + [machine])
+            concerned.subtract(outsiders)
+            for name in outsiders { state.machines[name] = nil }
+        }
         let report = Validation.report(
             desired: state.desired, state: state, observation: seen.ignoringCordonsAndBackups, content: content, now: context.run.now())
 
@@ -57,9 +66,10 @@ extension OpenCluster {
             } else {
                 concerned.subtracting(ignored).filter { $0 != entry?.replaces }
             }
+        let expectedToBeCurrent = counted.filter { !leaving.contains($0) && ($0 == machine || !validated.contains($0)) }
         var problems: [ValidationReport.Problem] = []
         for condition in report.conditions where !Self.conditionsForLater.contains(condition.name) {
-            let machines = condition.name == .content ? counted.subtracting(leaving) : counted
+            let machines = condition.name == .content ? expectedToBeCurrent : counted
             problems += condition.problems.filter { $0.address.machine == state.name || machines.contains($0.address.machine) }
         }
         if problems.isEmpty {

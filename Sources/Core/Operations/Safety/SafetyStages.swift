@@ -18,6 +18,7 @@ extension OpenCluster {
         let seen = reviewed.seen
         let broken = seen?.machines(of: state, where: \.isBroken) ?? []
         let leaving = plan.targets(of: .deleteMachine)
+        let validated = plan.targets(of: .validateNode)
         let degraded = broken.union(seen?.machines(of: state, where: \.awaitsRepair) ?? [])
         let checks = RollChecks(Prober(clients: clients, run: context.run), plan: plan, state: state, broken: broken)
 
@@ -28,7 +29,7 @@ extension OpenCluster {
         return RunGuards(
             seen: seen, consents: reviewed.consents, gate: gate, applications: applications, soaks: soaks, check: context.check,
             leaving: LeavingWorkers(reviewed.leaving, in: plan),
-            problems: { try await problems($0, leaving: leaving, broken: degraded, checks: checks) },
+            problems: { try await problems($0, leaving: leaving, validated: validated, broken: degraded, checks: checks) },
             blockers: { try await checks.blockers(toDraining: $0, state: $1) })
     }
 }

@@ -165,6 +165,36 @@ import Testing
         }
     }
 
+    /// Each machine gets its content in its own turn, so the first one is checked while the others still have the old content.
+    @Test func upgradeAlsoDeliversAPendingChangeOfContent() async throws {
+        try await Self.hosts.copy { harness in
+            var edited = Self.cluster(Self.old)
+            // This changes the kubelet's configuration on every machine.
+            edited.spec.addons = []
+            _ = try await ReplaceSpec(harness.context)(edited)
+            try await upgrade(harness)
+            try await expectUpgraded(harness)
+        }
+    }
+
+    @Test func leavingMachineOutsideEtcdDoesNotBlockHalfUpgradedControlPlaneNode() async throws {
+        try await Self.hosts.copy { harness in
+            let kept = "demo-control-plane-a-3"
+            var fewer = Self.cluster(Self.old)
+            fewer.spec.controlPlane.count = 1
+            harness.events.watch { if $0.kind == .stepDone, $0.action == .leaveEtcd { harness.interrupt.request() } }
+            await #expect(throws: (any Error).self) { _ = try await harness.update(fewer) }
+
+            let later = harness.other(store: "state")
+            try await later.context.locked("demo", "upgrade") { try await $0.record(.machineUpgrading(name: kept)) }
+            #expect(try await later.state().machines.controlPlane.count == 3)
+            let steps = try await later.update(fewer).plan.steps.map(\.id)
+            #expect(steps.contains("node/\(kept)#validate-node"))
+            #expect(try await later.state().machines.controlPlane.map(\.name) == [kept])
+            #expect(try await later.validate() == [:])
+        }
+    }
+
     @Test func failedWorkerIsUpgradedBeforeAddOns() async throws {
         try await Self.hosts.copy { harness in
             harness.simulator.machine(Self.otherWorker) { $0.services[.kubelet] = .failed }
