@@ -168,4 +168,12 @@ import Testing
     func hostWithDifferencesIsNotReportedAsRestored(report: String) {
         #expect(!HostRelease.comparison(HostLines(report), of: Sample.host(2)).contains("as it was"))
     }
+
+    @Test func comparisonListsEachKindOfDifference() {
+        let report = HostLines("changed file /etc/a\nnew file /etc/b\nnew file /etc/c\ngone file /etc/d\npackage nftables")
+        #expect(
+            HostRelease.comparison(report, of: Sample.host(2))
+                == "192.0.2.2 is given back, but differs from before Slipway used it: changed file /etc/a; new file /etc/b, file /etc/c; "
+                + "missing file /etc/d; packages stay: apt-get purge --autoremove nftables")
+    }
 }

@@ -26,7 +26,7 @@ struct HostRelease {
 
     /// Describes how a host differs from its state before the claim.
     static func comparison(_ lines: HostLines, of host: HostSpec) -> String {
-        let kinds = [("changed: ", lines.all("changed")), ("new: ", lines.all("new")), ("gone: ", lines.all("gone"))]
+        let kinds = [("changed ", lines.all("changed")), ("new ", lines.all("new")), ("missing ", lines.all("gone"))]
         var parts = kinds.filter { !$1.isEmpty }.map { title, things in
             title + things.prefix(20).joined(separator: ", ") + (things.count > 20 ? ", and \(things.count - 20) more" : "")
         }
@@ -36,7 +36,8 @@ struct HostRelease {
             return "\(host.address) is given back, but its originals in /var/lib/slipway-host were gone, so none were restored"
                 + parts.map { "; \($0)" }.joined()
         }
-        return "\(host.address) is given back" + (parts.isEmpty ? " as it was" : ". Since its claim, " + parts.joined(separator: "; "))
+        if parts.isEmpty { return "\(host.address) is given back as it was" }
+        return "\(host.address) is given back, but differs from before Slipway used it: " + parts.joined(separator: "; ")
     }
 }
 
