@@ -1,6 +1,5 @@
 import ClusterModel
 import Foundation
-import PKI
 import Planning
 import SimulatedCloud
 import StateStore
@@ -158,7 +157,8 @@ import Testing
             try await harness.context.locked("demo", "upgrade") { try await $0.record(.machineUpgrading(name: kept)) }
             var fewer = Self.cluster(Self.old)
             fewer.spec.controlPlane.count = 1
-            fewer.spec.access.sshPublicKeys = [SSHKeyPair().authorizedKey(comment: "ann@example.com")]
+            // This changes the kubelet's configuration on every machine.
+            fewer.spec.addons = []
             let steps = try await harness.update(fewer).plan.steps.map(\.id)
             #expect(steps.contains("node/\(kept)#validate-node"))
             #expect(try await harness.state().machines.controlPlane.map(\.name) == [kept])
