@@ -201,8 +201,10 @@ final class Harness: Sendable {
             left.append((network.identity.name, uid, network.tags["slipway.dev/store"] ?? "", made))
         }
         for cluster in left.sorted(by: { $0.made > $1.made }) {
+            // A command that was stopped with its run may hold the lock a little longer.
+            let options = ["--uid", cluster.uid, "--yes", "--state", cluster.store, "--lock-timeout", "3m"]
             let deleted = try await Program.run(
-                binary, ["delete", "cluster", cluster.name, "--uid", cluster.uid, "--yes", "--state", cluster.store],
+                binary, ["delete", "cluster", cluster.name] + options,
                 environment: [
                     "PATH": "/usr/sbin:/usr/bin:/sbin:/bin", "HOME": "\(folder)/home", "KUBECONFIG": "\(folder)/kubeconfig",
                     "SLIPWAY_LOCAL_ROOT": root, "SLIPWAY_KEY_FILE": "\(folder)/key",
