@@ -21,12 +21,6 @@ extension Harness {
 
     /// Returns the processes that this run started and that are still running.
     private func leftovers() -> [String] {
-        HostMachines.names(in: "/proc").compactMap { name -> String? in
-            guard Int32(name) != nil, Int32(name) != getpid() else { return nil }
-            let command = HostMachines.text("/proc/\(name)/cmdline").replacing("\0", with: " ")
-            let environment = HostMachines.text("/proc/\(name)/environ")
-            guard command.contains(folder) || environment.contains(folder) else { return nil }
-            return "process \(name): \(command)"
-        }
+        RunProcesses(folder: folder).running().map { "process \($0.pid): \($0.command)" }
     }
 }

@@ -168,7 +168,7 @@ final class Harness: Sendable {
             print("    cleaning up after a run that died: \(folder)")
             try await deleteClusters(of: folder, binary: Setup.environment["SLIPWAY_TEST_BINARY"] ?? "")
             Traffic.remove(Traffic.space(of: name))
-            try await HostsMock.waitUntilGone(from: folder)
+            try await RunProcesses(folder: folder).end()
             try FileManager.default.removeItem(atPath: folder)
             Glibc.close(lock)
         }

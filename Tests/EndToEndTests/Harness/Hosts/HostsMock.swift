@@ -50,7 +50,7 @@ struct HostsMock: Sendable {
     /// The hosts that were booted.
     let hosts: [Host]
 
-    var folder: String { Self.folder(in: harness.folder) }
+    var folder: String { "\(harness.folder)/hosts-world" }
     var keyFile: String { "\(folder)/key" }
     var passwordFile: String { "\(folder)/password" }
 
@@ -85,18 +85,6 @@ struct HostsMock: Sendable {
         if let failure { throw failure }
         try ended.expect(0)
     }
-
-    /// Waits for the mock of a run that has died. The mock notices that a moment later, and then deletes its disks.
-    static func waitUntilGone(from runFolder: String) async throws {
-        let folder = Self.folder(in: runFolder)
-        let pid = HostMachines.text("\(folder)/up.pid").trimmingCharacters(in: .whitespacesAndNewlines)
-        guard !pid.isEmpty else { return }
-        _ = try await until("the mock hosts in \(folder) are gone") { () -> Bool? in
-            HostMachines.text("/proc/\(pid)/cmdline").contains(folder) ? nil : true
-        }
-    }
-
-    private static func folder(in runFolder: String) -> String { "\(runFolder)/hosts-world" }
 
     /// Runs a program from PATH. Signals reach the program itself.
     func run(
