@@ -132,6 +132,41 @@ def killed_helm(cluster: Cluster) -> None:
 
 
 @story
+def mistake_after_a_killed_helm(cluster: Cluster) -> None:
+    charts = Charts(cluster)
+    # The chart renders only with the cluster's kinds, and its mistake may concern only one operation.
+    (cluster.home / "shop/templates/checks.yaml").write_text("""
+{{- if not (.Capabilities.APIVersions.Has "rig.slipway.dev/v1") }}{{ fail "herds are missing" }}{{ end }}
+{{- if eq (toString .Values.failsIn) (ternary "upgrade" "install" .Release.IsUpgrade) }}
+{{- fail (cat "a typo in" .Values.greeting) }}
+{{- end }}
+""")
+    for operation, other, hook in [("install", "upgrade", "ours-init"), ("upgrade", "install", "ours-migrate")]:
+        def kill(line: str, hook: str = hook) -> bool:
+            if "waiting for helm" not in line:
+                return False
+            wait_until("the hook runs", lambda: charts.get("Job", hook).get("status", {}).get("ready"))
+            (number,) = helm_processes(charts)
+            os.kill(number, signal.SIGSTOP)
+            return True
+
+        hold_hooks(charts, float("inf"))
+        charts.write(helmReleases=[charts.entry({"greeting": operation})])
+        charts.run("update", "--yes", code=-signal.SIGKILL, kill_at=kill)
+        wait_until("Helm has ended", lambda: not helm_processes(charts))
+        hold_hooks(charts, 0)
+
+        charts.write(helmReleases=[charts.entry({"greeting": PLANTED, "failsIn": operation})])
+        assert charts.run("plan", code=65).says("a typo in")
+        assert charts.run("update", "--yes", code=65).says("a typo in")
+        assert charts.revisions()[-1] == f"pending-{operation}"
+
+        charts.update(helmReleases=[charts.entry({"failsIn": other})])
+        assert charts.revisions()[-1] == "deployed"
+    charts.expect_nowhere("planted-8d41c7")
+
+
+@story
 def broken_release(cluster: Cluster) -> None:
     charts = Charts(cluster)
     working = [charts.entry()]

@@ -18,7 +18,7 @@ struct RigTests {
         "failed-install-without-data", "rendered-keeps-passwords", "rendered-keeps-fields", "rejection-fails-the-plan", "claim-as-a-hook",
         "resumed-plan-keeps-a-rollback", "release-stays-let-go", "claims-and-secrets-are-judged", "release-needs-an-earlier-one",
         "kind-is-gone", "rebuilt-dependency", "schema-and-jobs", "smaller-workers-and-requests", "failed-move-from-manifests",
-        "object-is-handed-over", "reverts-that-helm-misses",
+        "object-is-handed-over", "reverts-that-helm-misses", "mistake-after-a-killed-helm",
     ]
 
     @Test("rolls keep applications available, or say beforehand that they won't")

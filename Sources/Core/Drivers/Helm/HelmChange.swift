@@ -65,6 +65,7 @@ package struct HelmChange: Sendable {
         if let newest, newest.isPending {
             let reason = newest.isInterrupted ? "its last change was interrupted" : "Slipway won't change it while it is \(newest.status)"
             forecast.warnings.append("\(release.id) can't be compared yet: \(reason)")
+            if newest.isInterrupted { try await checkTemplates() }
             return
         }
         if newest != nil { base = try await HelmBase(of: release, history: history, parser: parser) }
@@ -115,22 +116,36 @@ package struct HelmChange: Sendable {
             let both = try await [1, 2].concurrentMap { [release, operation, chart] _ in try await release.dryRun(operation, chart) }
             return (both[0], both[1])
         } catch let failure as HelmFailure {
-            let message = TerminalText.clean(failure.message)
-            guard !failure.message.contains("cluster unreachable") else {
-                throw SlipwayError(.unreachable, doing: "running helm", cause: message, hint: "run the same command again")
-            }
-            let needsDefinitions = !definitions.isEmpty && stored.chart?.renderingProblem == nil
-            if try await needsDefinitions ? true : mayNeedEarlierSteps() {
-                isUnrendered = stored.chart?.renderingProblem != nil
-                let expected = stored.outline.filter { !$0.isDefinition }.map { ObjectChange($0.objectTitle, .apply) }
-                forecast.objects? += expected
-                let reason = needsDefinitions ? "its CRDs are applied" : "the earlier steps are done; until then: \(message)"
-                forecast.warnings.append("\(release.id) can be compared only once \(reason)")
-            } else {
-                forecast.rejection = SlipwayError(
-                    .invalidSpec, doing: "rendering the chart", cause: "helm failed: \(message)", hint: "correct the chart or its values")
-            }
+            try await record(failure)
             return nil
+        }
+    }
+
+    /// Finds a mistake in the chart or its values before the run changes an interrupted release.
+    private mutating func checkTemplates() async throws {
+        do {
+            try await release.renderTemplates(operation, chart)
+        } catch let failure as HelmFailure {
+            try await record(failure)
+        }
+    }
+
+    /// Rejects the change, unless a step that comes first may let the chart render.
+    private mutating func record(_ failure: HelmFailure) async throws {
+        let message = TerminalText.clean(failure.message)
+        guard !failure.message.contains("cluster unreachable") else {
+            throw SlipwayError(.unreachable, doing: "running helm", cause: message, hint: "run the same command again")
+        }
+        let needsDefinitions = !definitions.isEmpty && stored.chart?.renderingProblem == nil
+        if try await needsDefinitions ? true : mayNeedEarlierSteps() {
+            isUnrendered = stored.chart?.renderingProblem != nil
+            let expected = stored.outline.filter { !$0.isDefinition }.map { ObjectChange($0.objectTitle, .apply) }
+            forecast.objects? += expected
+            let reason = needsDefinitions ? "its CRDs are applied" : "the earlier steps are done; until then: \(message)"
+            forecast.warnings.append("\(release.id) can be compared only once \(reason)")
+        } else {
+            forecast.rejection = SlipwayError(
+                .invalidSpec, doing: "rendering the chart", cause: "helm failed: \(message)", hint: "correct the chart or its values")
         }
     }
 

@@ -96,6 +96,17 @@ package struct HelmRelease: Sendable {
         try decode(Content.self, try await run(operation, chart, ["--dry-run=server", "--take-ownership", "--output=json"]))
     }
 
+    /// Renders the chart against the cluster. Unlike `dryRun`, this works while a revision is pending.
+    /// - Throws: `HelmFailure` if the chart doesn't render.
+    func renderTemplates(_ operation: HelmRevision.Operation, _ chart: (files: [String: Data], values: JSONValue)) async throws {
+        let program = try Self.require(program)
+        var arguments = ["template", name, "--namespace", namespace, "--dry-run=server", "--take-ownership"] + Self.options(for: chart)
+        if operation == .upgrade { arguments.append("--is-upgrade") }
+        // Helm 3 asks the cluster for its version and its kinds only with this option, which Helm 4 rejects next to `--dry-run`.
+        if try await program.majorVersion() == 3 { arguments.append("--validate") }
+        _ = try await program.run(HelmCommand(arguments, chart: chart, timeout: timeout.duration), against: try await api.endpoint(state))
+    }
+
     /// - Throws: `HelmFailure` if Helm fails.
     @discardableResult
     func run(_ operation: HelmRevision.Operation, _ chart: (files: [String: Data], values: JSONValue)?, _ options: [String]) async throws
@@ -104,14 +115,19 @@ package struct HelmRelease: Sendable {
         let program = try Self.require(program)
         var arguments = [operation.rawValue, name, "--namespace", namespace, "--timeout", "\(timeout)"] + options
         if operation != .uninstall {
-            // Slipway applies the CRDs.
-            arguments += ["--skip-crds", operation == .install ? "--replace" : "--reset-values"]
-            if chart.map({ ChartContents($0.files).hasOnlyLocalSchemas }) != true { arguments.append("--skip-schema-validation") }
+            arguments += Self.options(for: chart) + [operation == .install ? "--replace" : "--reset-values"]
             // Server-side apply rejects changes that many charts make, and Helm 3 doesn't have it.
             if try await program.majorVersion() > 3 { arguments.append("--server-side=false") }
         }
         return try await program.run(
             HelmCommand(arguments, chart: chart, timeout: timeout.duration), against: try await api.endpoint(state))
+    }
+
+    private static func options(for chart: (files: [String: Data], values: JSONValue)?) -> [String] {
+        // Slipway applies the CRDs.
+        var options = ["--skip-crds"]
+        if chart.map({ ChartContents($0.files).hasOnlyLocalSchemas }) != true { options.append("--skip-schema-validation") }
+        return options
     }
 
     package static func require(_ program: (any HelmAccess)?) throws -> any HelmAccess {
