@@ -3,6 +3,7 @@
 import os
 import signal
 import subprocess
+from collections.abc import Callable
 from pathlib import Path
 
 from api import Object, wait_until
@@ -27,6 +28,23 @@ def helm_processes(charts: Charts) -> dict[int, bytes]:
         if text.startswith(b"helm\0") and f"HOME={charts.cluster.home}/tmp/".encode() in text:
             found[int(process.name)] = text
     return found
+
+
+def during_hook(charts: Charts, hook: str, *, kills_helm: bool) -> Callable[[str], bool]:
+    """Returns a `kill_at` that waits until the hook runs, and checks that the running Helm exposes no secret."""
+    def is_due(line: str) -> bool:
+        if "waiting for helm" not in line:
+            return False
+        wait_until("the hook runs", lambda: charts.get("Job", hook).get("status", {}).get("ready"))
+        (number, text), = helm_processes(charts).items()
+        assert b"planted" not in text
+        charts.expect_nowhere("planted-8d41c7")
+        assert not list((charts.cluster.home / "tmp").rglob("kubeconfig"))
+        if kills_helm:
+            os.kill(number, signal.SIGSTOP)
+        return True
+
+    return is_due
 
 
 @story
@@ -97,22 +115,10 @@ def killed_helm(cluster: Cluster) -> None:
     charts = Charts(cluster)
     # The first kill takes Helm with it, as a power failure would. After the second, Helm has to stop by itself.
     for greeting, hook, kills_helm in [(PLANTED, "ours-init", True), ("second", "ours-migrate", False)]:
-        def kill(line: str, hook: str = hook, kills_helm: bool = kills_helm) -> bool:
-            if "waiting for helm" not in line:
-                return False
-            wait_until("the hook runs", lambda: charts.get("Job", hook).get("status", {}).get("ready"))
-            (number, text), = helm_processes(charts).items()
-            assert b"planted" not in text
-            charts.expect_nowhere("planted-8d41c7")
-            assert not list((cluster.home / "tmp").rglob("kubeconfig"))
-            if kills_helm:
-                os.kill(number, signal.SIGSTOP)
-            return True
-
         hold_hooks(charts, float("inf"))
         charts.write(helmReleases=[charts.entry({"greeting": greeting})])
         charts.run("plan", "--out", "saved.plan")
-        charts.run("apply", "saved.plan", "--yes", code=-signal.SIGKILL, kill_at=kill)
+        charts.run("apply", "saved.plan", "--yes", code=-signal.SIGKILL, kill_at=during_hook(charts, hook, kills_helm=kills_helm))
         wait_until("Helm and its files are gone", lambda: not helm_processes(charts) and not list((cluster.home / "tmp").glob("slipway-*")))
         assert charts.revisions()[-1] == ("pending-install" if kills_helm else "failed")
         password, stuck = charts.password(), charts.uid("Job", hook)
@@ -142,17 +148,9 @@ def mistake_after_a_killed_helm(cluster: Cluster) -> None:
 {{- end }}
 """)
     for operation, other, hook in [("install", "upgrade", "ours-init"), ("upgrade", "install", "ours-migrate")]:
-        def kill(line: str, hook: str = hook) -> bool:
-            if "waiting for helm" not in line:
-                return False
-            wait_until("the hook runs", lambda: charts.get("Job", hook).get("status", {}).get("ready"))
-            (number,) = helm_processes(charts)
-            os.kill(number, signal.SIGSTOP)
-            return True
-
         hold_hooks(charts, float("inf"))
         charts.write(helmReleases=[charts.entry({"greeting": operation})])
-        charts.run("update", "--yes", code=-signal.SIGKILL, kill_at=kill)
+        charts.run("update", "--yes", code=-signal.SIGKILL, kill_at=during_hook(charts, hook, kills_helm=True))
         wait_until("Helm has ended", lambda: not helm_processes(charts))
         hold_hooks(charts, 0)
 
